@@ -4,12 +4,15 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use serde_json::json;
-use shop::money::Money;
-use shopnode_api_types::books::{BooksFile, BooksReport, OneStopShopReport, RateType, Separator};
+use shop::money::{Currency, Money};
+use shopnode_api_types::books::{
+    BooksFile, BooksReport, Difference, DifferenceOrders, OneStopShopReport, RateType, Separator,
+};
 use shopnode_api_types::report::{Period, ReportFormat};
 use shopnode_operations::{self as op, Operation};
 
 use super::export;
+use super::report::say_basis;
 use crate::failure::Failure;
 use crate::output::{Format, Output};
 use crate::table::{Cell, Table};
@@ -19,8 +22,18 @@ pub const NOUN: Verb = noun! {
     /// Export the books for your accountant, and report VAT for the EU's one-stop shop
     "books":
 
-    /// Reconcile invoices with payments, and show what you owe on gift cards
+    /// Reconcile sales with invoices and payments, and show what you owe in tax and on gift cards
     "summary"(..DAYS, ..STYLE) => read(op::ReportBooks) via show_summary();
+    /// List the orders behind the differences in the summary
+    "orders"(
+        /// Only the orders behind this difference
+        --difference "NAME": Option<String> [OneOf(Difference::NAMES)] => "difference",
+        /// Only the orders in this currency
+        --currency "CODE": Option<Currency> => "currency",
+        ..DAYS,
+        /// Maximum number of rows, up to 100000 (default: 1000)
+        --limit "N": Option<u32> = clap::value_parser!(u32).range(1..=100_000) => "limit",
+    ) => read(op::ReportBooksOrders) via show_orders();
     /// Export invoices, payments, gift-card liabilities and their summary as a ZIP archive of CSV files
     "export"(
         /// File to write or replace (`-` for stdout)
@@ -77,6 +90,11 @@ async fn show_summary(mut request: Request<'_>) -> Result<(), Failure> {
     export::download(context, Path::new("-"), &op::ExportBooks.at([]), &request.fields).await
 }
 
+async fn show_orders(request: Request<'_>) -> Result<(), Failure> {
+    let output = &request.context.output;
+    output.answer(&request.send().await?.body, |report| orders(output, report))
+}
+
 async fn save(mut request: Request<'_>, file: PathBuf) -> Result<(), Failure> {
     let is_csv = request.context.output.format == Format::Csv;
     let is_named_csv = file.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("csv"));
@@ -107,6 +125,7 @@ fn announce(output: &Output, Period { from, to, time_zone, .. }: &Period, is_ove
 
 fn summary(output: &Output, report: &BooksReport) -> Vec<Table> {
     announce(output, &report.period, report.is_over);
+    say_basis(output, report.tax_basis);
     if report.orders_without_invoice > 0 {
         output.say(&format!(
             "orders with payments or refunds, but no invoice: {}",
@@ -118,11 +137,14 @@ fn summary(output: &Output, report: &BooksReport) -> Vec<Table> {
     }
     if report.data.is_empty() {
         output.say("no invoices, payments or gift cards");
+    } else {
+        output.say("`shopctl books orders` lists the orders behind each difference");
     }
     let mut tables = Vec::new();
     for totals in &report.data {
         let mut table = Table::new(&["GROUP", "FIGURE", "AMOUNT"]);
-        for (group, lines) in totals.groups() {
+        // `to_money` has the same in more detail.
+        for (group, lines) in totals.groups().into_iter().filter(|(group, _)| *group != "difference") {
             for (name, amount) in lines.into_iter().filter(|(name, amount)| *amount != 0 || *name == "total")
             {
                 let [group, name] = [group, name].map(|word| Cell::text(word.replace('_', " ")));
@@ -134,8 +156,26 @@ fn summary(output: &Output, report: &BooksReport) -> Vec<Table> {
     tables
 }
 
+fn orders(output: &Output, report: &DifferenceOrders) -> Vec<Table> {
+    announce(output, &report.period, true);
+    if report.has_more {
+        output.say("some rows are left out: use --limit, --difference, or a shorter period");
+    }
+    if report.data.is_empty() {
+        output.say("no order makes a difference");
+        return Vec::new();
+    }
+    let mut table = Table::new(&["ORDER", "DIFFERENCE", "AMOUNT"]);
+    for row in &report.data {
+        let amount = Cell::money(Money::new(row.amount, row.currency));
+        table.row(vec![Cell::text(&row.order_number), Cell::text(row.difference.as_str()), amount]);
+    }
+    vec![table]
+}
+
 fn one_stop_shop(output: &Output, report: &OneStopShopReport) -> Vec<Table> {
     announce(output, &report.period, report.is_over);
+    say_basis(output, report.basis);
     if report.home.is_none() {
         output.say("the Union scheme is for shops in the EU: set your location with `shopctl tax`");
     } else if !report.is_enabled {

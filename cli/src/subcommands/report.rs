@@ -6,8 +6,8 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use shop::money::{Currency, Money};
 use shopnode_api_types::report::{
-    Period, ReportFormat, SalesFigures, SalesGrouping, SalesReport, StockReport, TaxFigures, TaxReport,
-    TrafficFigures, TrafficReport,
+    Period, ReportFormat, SalesFigures, SalesGrouping, SalesReport, StockReport, TaxBasis, TaxFigures,
+    TaxReport, TrafficFigures, TrafficReport,
 };
 use shopnode_operations as op;
 
@@ -27,7 +27,7 @@ pub const NOUN: Verb = noun! {
         ..DATES,
         ..ROWS,
     ) => read(op::ReportSales) via print({ sales });
-    /// Report tax by country and rate, net of refunds
+    /// Report the tax that you owe, by country and rate
     "tax"(..DATES, ..ROWS) => read(op::ReportTax) via print({ tax });
     /// Report visits, carts, checkouts and orders by source and campaign
     "traffic"(
@@ -136,7 +136,16 @@ fn sales(output: &Output, report: &SalesReport) -> Vec<Table> {
     announce(output, Some(&report.period), report.has_more, table)
 }
 
+pub fn say_basis(output: &Output, basis: TaxBasis) {
+    output.say(match basis {
+        TaxBasis::Documents => "tax counts by invoices and credit notes",
+        TaxBasis::Orders => "tax counts by orders, once they are paid or shipped",
+        TaxBasis::Mixed => "tax counts by invoices and credit notes, and by orders that get no invoice",
+    });
+}
+
 fn tax(output: &Output, report: &TaxReport) -> Vec<Table> {
+    say_basis(output, report.basis);
     let mut table =
         Table::new(&["AREA", "RATE", "SALES", "TAX ON SALES", "REFUNDS", "TAX ON REFUNDS", "NET", "TAX"]);
     let mut add = |names: [Cell; 2], currency: Currency, figures: TaxFigures| {

@@ -3,13 +3,16 @@
 use std::io::{self, Write};
 
 use jiff::tz::TimeZone;
+use shop::Currency;
 use shop::invoice::{Invoicing, invoicing, queries};
 use shop::pricing::tax::{Tax, TaxTable};
 use shop::settings::settings;
 use shop::user::Scope;
 use shopnode_api_types::books::{
-    BooksExportQuery, BooksFile, BooksQuery, BooksReport, OneStopShopQuery, OneStopShopReport, Quarter,
+    BooksExportQuery, BooksFile, BooksQuery, BooksReport, Difference, DifferenceOrders,
+    DifferenceOrdersQuery, OneStopShopQuery, OneStopShopReport, Quarter,
 };
+use shopnode_api_types::report::{Period, ReportFormat};
 use shopnode_api_types::settings::time_zone;
 use shopnode_files::books::Sheets;
 use shopnode_files::export::CSV;
@@ -36,6 +39,24 @@ const FILES: [(BooksFile, &str); 4] = [
 pub async fn summary(call: &Call, query: BooksQuery) -> Result<ReadResult<BooksReport>, Problem> {
     let (ReadResult { value, index }, _) = read(call, &query).await?;
     Ok(ReadResult { value: value.report, index })
+}
+
+/// Returns the orders behind the differences of a period.
+///
+/// # Errors
+/// As [`summary`].
+pub async fn difference_orders(
+    call: &Call,
+    query: DifferenceOrdersQuery,
+) -> Result<ReadResult<DifferenceOrders>, Problem> {
+    let call = call.linearizable();
+    let (period, invoicing, _) = scope(&call, &query.days()).await?;
+    let limit = ReportFormat::Json.rows(query.limit)?;
+    let is_wanted = move |difference: Difference, currency: Currency| {
+        query.difference.is_none_or(|it| it == difference) && query.currency.is_none_or(|it| it == currency)
+    };
+    call.query(Lane::Long, move |db| books::difference_orders(db, period, &invoicing, &is_wanted, limit))
+        .await
 }
 
 /// Begins the accountant's export, and returns it with its media type.
@@ -104,13 +125,18 @@ pub async fn export_one_stop_shop(call: &Call, query: &OneStopShopQuery) -> Resu
 }
 
 async fn read(call: &Call, query: &BooksQuery) -> Result<(ReadResult<Books>, TimeZone), Problem> {
-    call.require(Scope::OrdersRead)?;
     // Nothing in a file shows that it lacks the latest commits, so the caller cannot accept older data.
     let call = call.linearizable();
     let now = call.app.clock.now();
-    let (zone, invoicing, _) = current_settings(&call).await?;
-    let period = query.period(&zone, now)?;
+    let (period, invoicing, zone) = scope(&call, query).await?;
     Ok((call.query(Lane::Long, move |db| books::books(db, period, &invoicing, now)).await?, zone))
+}
+
+/// Returns the period and the settings of the books, to a caller who may read them.
+async fn scope(call: &Call, query: &BooksQuery) -> Result<(Period, Invoicing, TimeZone), Problem> {
+    call.require(Scope::OrdersRead)?;
+    let (zone, invoicing, _) = current_settings(call).await?;
+    Ok((query.period(&zone, call.app.clock.now())?, invoicing, zone))
 }
 
 async fn current_settings(call: &Call) -> Result<(TimeZone, Invoicing, Option<TaxTable>), Problem> {

@@ -95,7 +95,9 @@ async fn reports_compare_with_the_previous_period() {
             "currency": "EUR", "email": "eve@example.com", "payment": {"provider": "manual"},
             "lines": [{"sku": "TEA", "quantity": quantity}],
         });
-        api(&harness, "POST /store/v1/orders", order).await;
+        let order = api(&harness, "POST /store/v1/orders", order).await;
+        let paid = format!("POST /admin/v1/orders/{}/mark-paid", order["id"].as_str().unwrap());
+        api(&harness, &paid, json!({})).await;
         harness.core.behind_ms.store(0, Ordering::Relaxed);
     }
     let (mut browser, _) = owner(&harness, "ada@example.com").await;
@@ -104,6 +106,17 @@ async fn reports_compare_with_the_previous_period() {
         let page = browser.page(&format!("/console/{report}date[gte]={}", &start[..10])).await;
         has(&page, &["€50.00", "+67&nbsp;%", "previously €30.00"]);
     }
+    let days = format!("date[gte]={}", &start[..10]);
+    has(
+        &browser.page(&format!("/console/reports/tax?{days}")).await,
+        &["by orders that are paid or shipped"],
+    );
+    has(
+        &browser.page(&format!("/console/books?{days}")).await,
+        &["From sales to invoices", "difference=no_invoice"],
+    );
+    let behind = browser.page(&format!("/console/books/orders?{days}&difference=due_without_invoice")).await;
+    has(&behind, &["Sold without an invoice", "#1002", "€50.00"]);
     for (period, previous) in [
         ("month=2024-03", "1 Feb 2024 – 29 Feb 2024"),
         ("date[gte]=2024-01-01&date[lte]=2024-03-31", "1 Oct 2023 – 31 Dec 2023"),

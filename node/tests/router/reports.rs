@@ -70,7 +70,10 @@ async fn a_report_names_its_period_and_downloads_as_csv() {
         "time_zone": "Asia/Tokyo", "from": "2020-11-01", "to": "2020-11-30",
         "starts_at": "2020-10-31T15:00:00.000Z", "ends_at": "2020-11-30T15:00:00.000Z",
     });
-    assert_eq!(november, json!({"period": period, "data": [], "has_more": false, "totals": []}));
+    assert_eq!(
+        november,
+        json!({"period": period, "basis": "orders", "data": [], "has_more": false, "totals": []})
+    );
 
     let orders = harness.admin("GET /admin/v1/orders", &[], "").await.expect(200);
     let year: u32 = orders["data"][0]["created_at"].as_str().unwrap()[..4].parse().unwrap();

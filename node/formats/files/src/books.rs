@@ -8,7 +8,7 @@ use serde::Serialize;
 use shop::ids::PaymentId;
 use shop::invoice::{Invoice, Kind};
 use shop::order::{Order, Orders};
-use shop::payment::{DisputeLosses, Refund, queries};
+use shop::payment::{DisputeLosses, Refund, RefundState, queries};
 use shop::pricing::tax::TaxReason;
 use shop::{Currency, Money};
 use shopnode_api_types::books::{
@@ -135,6 +135,9 @@ impl Sheets {
                 ("payment", id.to_string(), attempt.payment_object().map(str::to_owned))
             }
             MovementKind::Refund(id) => ("refund", id.to_string(), object),
+            MovementKind::FailedRefund(id) if refund.is_some_and(|it| it.state == RefundState::Canceled) => {
+                ("canceled_refund", id.to_string(), object)
+            }
             MovementKind::FailedRefund(id) => ("failed_refund", id.to_string(), object),
             MovementKind::Dispute(id) => {
                 let losses = read.get::<DisputeLosses>(&order_id)?.unwrap_or_default().0;
@@ -153,6 +156,8 @@ impl Sheets {
                 }
                 _ => (attempt.provider_name(), attempt.method.clone()),
             };
+        // The summary counts both sides of an exchange under payments, where they cancel out.
+        let kind = if provider == "exchange" { "payment" } else { kind };
         let wanted = if refund.is_some() { Kind::CreditNote } else { Kind::Invoice };
         let documents = shop::invoice::queries::of_order(read, order_id)?;
         let documents = documents.iter().filter(|(_, document)| document.kind == wanted);

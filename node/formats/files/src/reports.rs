@@ -61,9 +61,13 @@ impl ToCsv for TaxReport {
             let mut cells = Vec::from([&group.country, &group.area, &group.name].map(text));
             cells.extend([Cell::plain(group.percent), text(&group.reason), Cell::plain(row.currency)]);
             cells.extend(row.figures.values().map(|amount| Cell::amount(amount, row.currency)));
+            cells.push(Cell::plain(self.basis.as_str()));
             cells
         });
-        write("country area name percent reason currency sales sales_tax refunds refunds_tax net tax", rows)
+        write(
+            "country area name percent reason currency sales sales_tax refunds refunds_tax net tax basis",
+            rows,
+        )
     }
 }
 

@@ -2,7 +2,8 @@
 
 use shop::user::Scope::{PaymentsRead, ReportsRead, SqlRead, StockRead};
 use shopnode_api_types::books::{
-    BooksExportQuery, BooksQuery, BooksReport, OneStopShopQuery, OneStopShopReport,
+    BooksExportQuery, BooksQuery, BooksReport, DifferenceOrders, DifferenceOrdersQuery, OneStopShopQuery,
+    OneStopShopReport,
 };
 use shopnode_api_types::report::{
     SalesReport, SalesReportQuery, StockReport, StockReportQuery, TaxReport, TaxReportQuery, TrafficReport,
@@ -18,11 +19,17 @@ use crate::schema::{CSV, ZIP};
 operations! {
     "reports":
 
-    /// Reconciles the invoices and credit notes of a period with its payments and refunds, and reports gift-card liabilities.
+    /// Reconciles the sales of a period with its documents and its payments, and reports its tax and gift-card liabilities.
     ///
     /// It also requires the scope `orders:read`. It includes every commit, whatever `Consistency` asks for.
     ReportBooks: GET "/admin/v1/reports/books", Policy::only(PaymentsRead).whole_list(),
         (Query<BooksQuery>) -> 200 "The summary": BooksReport;
+
+    /// Lists the orders behind the differences in the books of a period.
+    ///
+    /// It also requires the scope `orders:read`. It includes every commit, whatever `Consistency` asks for.
+    ReportBooksOrders: GET "/admin/v1/reports/books/orders", Policy::only(PaymentsRead),
+        (Query<DifferenceOrdersQuery>) -> 200 "The orders": DifferenceOrders;
 
     /// Exports the books of a period for the accountant: a ZIP archive of CSV files, or one of them.
     ///
@@ -43,7 +50,9 @@ operations! {
     ReportSales: GET "/admin/v1/reports/sales", Policy::only(ReportsRead),
         (Query<SalesReportQuery>) -> 200 "The report": SalesReport | String as CSV;
 
-    /// Reports tax by country and rate, net of refunds.
+    /// Reports the tax that is owed, by country and rate.
+    ///
+    /// It adds up the period's invoices and credit notes. An order for which invoices were off counts once it is paid or shipped.
     ReportTax: GET "/admin/v1/reports/tax", Policy::only(ReportsRead),
         (Query<TaxReportQuery>) -> 200 "The report": TaxReport | String as CSV;
 

@@ -10,6 +10,9 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::ReportBooks, async |call, query| books::summary(&call, query).await?.answer());
+    api.add(op::ReportBooksOrders, async |call, query| {
+        books::difference_orders(&call, query).await?.answer()
+    });
     api.add(op::ExportBooks, async |call, query| {
         let (media, file) = books::export(&call, query).await?;
         Ok(download(media, &file.file_name, file.index, file.write))

@@ -53,10 +53,13 @@ fn one_unit() -> Value {
     json!({"lines": [{"line": 0, "quantity": 1}]})
 }
 
-/// Returns the figures of the first currency that are not 0.
+/// Returns the figures of the first currency that are not 0, without the tax and the reconciliation.
 fn figures(report: &Value) -> Value {
     let mut totals = report["data"][0].clone();
-    totals.as_object_mut().unwrap().remove("currency");
+    totals
+        .as_object_mut()
+        .unwrap()
+        .retain(|name, _| !["currency", "tax", "reconciliation"].contains(&name.as_str()));
     for group in totals.as_object_mut().unwrap().values_mut() {
         group.as_object_mut().unwrap().retain(|_, amount| *amount != 0);
     }
@@ -113,7 +116,9 @@ async fn the_summary_explains_why_documents_and_money_differ() {
     let expected = json!({
         "documents": {"invoices": 72_000, "total": 72_000, "tax": 11_832},
         "money": {"payments": 96_000, "total": 96_000, "store_credit": 24_000, "received": 72_000},
-        "difference": {"invoiced_not_paid": 24_000, "paid_not_invoiced": -48_000, "total": -24_000},
+        "difference": {
+            "invoiced_not_paid": 24_000, "paid_not_invoiced": -24_000, "orders_without_invoice": -24_000, "total": -24_000,
+        },
         "gift_cards": {"given": 30_000, "redeemed": -24_000, "closing": 6_000},
     });
     assert_eq!((figures(&march), &march["test_records"]), (expected, &json!(2)));
@@ -127,12 +132,41 @@ async fn the_summary_explains_why_documents_and_money_differ() {
         "gift_cards": {"opening": 6_000, "refunded_onto": 12_000, "expired_or_disabled": -18_000},
     });
     assert_eq!(figures(&shop.get("/admin/v1/reports/books?month=2025-04").await), expected);
+    let summary = shop.file("exports/books?month=2025-04&file=summary").await;
+    let rows = summary.iter().filter_map(|row| row.strip_prefix("2025-04-01,2025-04-30,EUR,"));
+    let rows = rows.filter(|row| ["sales,", "to_", "tax,"].iter().any(|group| row.starts_with(*group)));
+    let expected = [
+        "sales,total,-360.00",
+        "to_documents,no_invoice,120.00",
+        "to_documents,earlier_sales_invoiced,240.00",
+        "to_money,due_without_invoice,-120.00",
+        "to_money,earlier_debts_paid,240.00",
+        "to_money,earlier_advances_settled,-240.00",
+        "to_money,refunds_owed,240.00",
+        "to_money,store_credit,120.00",
+        "tax,without_invoice,-20.00",
+        "tax,owed,-21.68",
+    ];
+    assert_eq!(Vec::from_iter(rows), expected);
+    let owed = shop.get("/admin/v1/reports/books/orders?month=2025-04&difference=refunds_owed&limit=1").await;
+    let first = &owed["data"][0];
+    assert_eq!(
+        json!([first["order_number"], first["amount"], owed["has_more"]]),
+        json!(["1001", 12_000, true])
+    );
+    let tax = shop.get("/admin/v1/reports/tax?month=2025-04").await;
+    assert_eq!(json!([tax["basis"], tax["totals"][0]["tax"]]), json!(["mixed", -2_168]));
     let may = figures(&shop.get("/admin/v1/reports/books?month=2025-05").await);
     assert_eq!(may["gift_cards"], json!({"expired_or_disabled": 18_000, "closing": 18_000}));
 
     for (scopes, status) in [("orders:read", 403), ("payments:read", 403), ("orders:read payments:read", 200)]
     {
-        shop.harness.call(&format!("GET {MARCH}"), &[&key(&shop.harness, scopes)], "").await.expect(status);
+        for path in [MARCH, "/admin/v1/reports/books/orders"] {
+            shop.harness
+                .call(&format!("GET {path}"), &[&key(&shop.harness, scopes)], "")
+                .await
+                .expect(status);
+        }
     }
     for query in ["quarter=2025-Q5", "month=2025-03&year=2025", "file=all", "separator=tab"] {
         let refused = shop.harness.admin(&format!("GET /admin/v1/exports/books?{query}"), &[], "").await;
@@ -217,7 +251,7 @@ async fn without_invoices_the_books_have_the_money_and_lost_disputes() {
     shop.change("PATCH /admin/v1/invoice-settings", json!({"separate_test_orders": false})).await;
     shop.go_to("2025-03-10");
     let (order, payment) = shop.sell_by_card().await;
-    shop.sell(to("GB/BT1 1AA"), &[]).await;
+    shop.sell(to("GB/BT1 1AA"), &["fulfilments"]).await;
     for (day, status) in [("2025-03-20", DisputeStatus::Lost), ("2025-04-20", DisputeStatus::Won)] {
         shop.go_to(day);
         let amount = serde_json::from_value(order["total"].clone()).unwrap();

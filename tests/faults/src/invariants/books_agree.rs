@@ -53,7 +53,7 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
         }
     }
     ensure!(all.is_empty(), "these belong to no order: {all:?}");
-    check_reports(evidence, &sold)?;
+    check_reports(evidence, &sold, &invoiced)?;
     check_books(evidence, &real, &invoiced)
 }
 
@@ -99,17 +99,17 @@ fn lacks_only_added_lines(order: &Value, records: &Records) -> bool {
     (1..=waiting.map(|line| number(line, "total")).sum()).contains(&(sold - invoiced))
 }
 
-fn check_reports(evidence: &Evidence, sold: &Rates) -> Result<()> {
+fn check_reports(evidence: &Evidence, sold: &Rates, invoiced: &Rates) -> Result<()> {
     let mut reported = Rates::default();
     for row in each(&evidence.tax_report, "data") {
         reported.add(text(row, "percent"), number(row, "net"), number(row, "tax"));
     }
-    ensure!(reported == *sold, "the orders have {sold:?}, and the tax report {reported:?}");
-    for report in [&evidence.tax_report, &evidence.sales_report] {
+    ensure!(reported == *invoiced, "the documents have {invoiced:?}, and the tax report {reported:?}");
+    for (report, rates) in [(&evidence.tax_report, invoiced), (&evidence.sales_report, sold)] {
         let totals = &report["totals"][0];
         ensure!(
-            (number(totals, "net"), number(totals, "tax")) == sold.sum(),
-            "the orders have {sold:?}, and a report {totals}"
+            (number(totals, "net"), number(totals, "tax")) == rates.sum(),
+            "the records have {rates:?}, and a report {totals}"
         );
     }
     Ok(())
@@ -122,13 +122,15 @@ fn check_books(evidence: &Evidence, orders: &[&Value], invoiced: &Rates) -> Resu
     let mut received = 0;
     for order in orders {
         let funds = Funds::of(order, None);
-        payments += funds.captured;
-        refunds += funds.refunded;
+        let transfers = Funds::of(order, Some("manual"));
+        // What an exchange moves between its two orders, in either direction, is neither paid nor refunded.
+        let passed_back = if order["exchange_of"].is_null() { 0 } else { transfers.sent_back() };
+        payments += funds.captured - funds.exchanged - passed_back;
+        refunds += funds.sent_back() - passed_back;
         lost += funds.lost;
         received += evidence.moved(order, &["charge", "capture"]) - evidence.moved(order, &["refund"]);
         // The manual payment of an exchange is the value of a return.
         if order["exchange_of"].is_null() {
-            let transfers = Funds::of(order, Some("manual"));
             received += transfers.captured - transfers.sent_back();
         }
     }
@@ -145,6 +147,13 @@ fn check_books(evidence: &Evidence, orders: &[&Value], invoiced: &Rates) -> Resu
     ] {
         ensure!(number(&books[part], figure) == expected, "{part}.{figure} should be {expected}: {books}");
     }
+    let way = &books["reconciliation"];
+    let step = |name| each(way, name).map(|line| number(line, "amount")).sum::<i64>();
+    ensure!(
+        number(way, "sales") + step("to_documents") == net + tax
+            && net + tax + step("to_money") == received - lost,
+        "the reconciliation does not add up: {books}"
+    );
     Ok(())
 }
 

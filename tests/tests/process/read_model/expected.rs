@@ -207,10 +207,13 @@ pub fn of_orders(orders: &[Value], day: &str) -> BTreeMap<&'static str, Sums> {
 
         let (mut net, mut tax) = net_and_tax(&rates);
         let units: i64 = parts.iter().map(Part::units).sum();
-        for (rate, net, tax) in rates {
-            add(&mut by_rate, &row(&rate), &[("net", net), ("tax", tax)]);
+        // Without invoices, tax is owed once an order is paid or shipped.
+        if sum(list(&order["payment_attempts"]), "captured") > 0 || !list(&order["fulfilments"]).is_empty() {
+            for (rate, net, tax) in rates {
+                add(&mut by_rate, &row(&rate), &[("net", net), ("tax", tax)]);
+            }
+            add(&mut by_rate, &row("total"), &[("net", net), ("tax", tax)]);
         }
-        add(&mut by_rate, &row("total"), &[("net", net), ("tax", tax)]);
 
         let figures = [("orders", 1), ("units", units), ("net", net), ("tax", tax), ("total", net + tax)];
         for sums in [&mut by_day, &mut by_product, &mut by_country, &mut by_promotion] {

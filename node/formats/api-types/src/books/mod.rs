@@ -2,6 +2,7 @@
 
 mod one_stop_shop;
 mod query;
+mod reconciliation;
 
 use serde::{Deserialize, Serialize};
 use shop::ids::{GiftCardId, OrderId, PaymentId, RefundId};
@@ -9,9 +10,12 @@ use shop::{Currency, Timestamp};
 use utoipa::ToSchema;
 
 pub use one_stop_shop::{OneStopShopAmounts, OneStopShopReport, OneStopShopRow, OneStopShopTotal, RateType};
-pub use query::{BooksExportQuery, BooksFile, BooksQuery, OneStopShopQuery, Quarter, Separator};
+pub use query::{
+    BooksExportQuery, BooksFile, BooksQuery, DifferenceOrdersQuery, OneStopShopQuery, Quarter, Separator,
+};
+pub use reconciliation::{Difference, DifferenceLine, DifferenceOrder, DifferenceOrders, Reconciliation};
 
-use crate::report::Period;
+use crate::report::{Period, TaxBasis};
 
 /// The summary of the books. Amounts are in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -23,6 +27,9 @@ pub struct BooksReport {
     pub orders_without_invoice: u64,
     /// The test documents, payments and refunds of the period. They are left out.
     pub test_records: u64,
+    /// What `tax.owed` adds up.
+    #[serde(default)]
+    pub tax_basis: TaxBasis,
     /// One for each currency.
     pub data: Vec<BooksTotals>,
 }
@@ -34,6 +41,10 @@ pub struct BooksTotals {
     pub money: MoneyFigures,
     pub difference: DifferenceFigures,
     pub gift_cards: GiftCardFigures,
+    #[serde(default)]
+    pub tax: TaxOwedFigures,
+    #[serde(default)]
+    pub reconciliation: Reconciliation,
 }
 
 /// Declares a group of amounts, and the function that lists them with their names.
@@ -68,10 +79,20 @@ figures! {
 }
 
 figures! {
-    /// The payments and refunds of the period.
+    /// The tax that the shop owes for the period.
+    TaxOwedFigures {
+        /// The tax of the orders that count by their own dates, less that of any documents that they got later.
+        without_invoice,
+        /// The `tax` of the tax report: `documents.tax + without_invoice`.
+        owed,
+    }
+}
+
+figures! {
+    /// The payments and refunds of the period. What an exchange moves from one order to the other is neither.
     MoneyFigures {
         payments,
-        /// Negative. Less the refunds that have failed in the period.
+        /// Negative. Less the refunds that have failed or were canceled in the period.
         refunds,
         /// `payments + refunds + lost_disputes`
         total,
@@ -85,7 +106,8 @@ figures! {
 }
 
 figures! {
-    /// Why the total of the documents differs from that of the money. Each figure is what it adds to the difference.
+    /// Why the total of the documents differs from that of the money, in short: `reconciliation` has each reason. Each figure
+    /// is what it adds to the difference.
     DifferenceFigures {
         /// Invoices of the period that were not paid by its end.
         invoiced_not_paid,
@@ -126,11 +148,18 @@ figures! {
 
 impl BooksTotals {
     /// Returns all amounts by group.
-    pub fn groups(&self) -> [(&'static str, Vec<(&'static str, i64)>); 4] {
+    pub fn groups(&self) -> [(&'static str, Vec<(&'static str, i64)>); 8] {
+        let named = |lines: &[DifferenceLine]| {
+            Vec::from_iter(lines.iter().map(|line| (line.difference.as_str(), line.amount)))
+        };
         [
+            ("sales", vec![("total", self.reconciliation.sales)]),
+            ("to_documents", named(&self.reconciliation.to_documents)),
             ("documents", self.documents.lines()),
+            ("to_money", named(&self.reconciliation.to_money)),
             ("money", self.money.lines()),
             ("difference", self.difference.lines()),
+            ("tax", self.tax.lines()),
             ("gift_cards", self.gift_cards.lines()),
         ]
     }

@@ -5,7 +5,7 @@ use shop::Currency;
 use shop::pricing::Percent;
 use utoipa::ToSchema;
 
-use crate::report::Period;
+use crate::report::{Period, TaxBasis};
 
 /// The VAT that was charged for other member states in a quarter. Amounts are in minor units, and never converted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -19,6 +19,8 @@ pub struct OneStopShopReport {
     pub is_enabled: bool,
     /// The shop's own member state, whose sales are left out. Null if the shop has not set up tax, or is outside the EU.
     pub home: Option<String>,
+    #[serde(default)]
+    pub basis: TaxBasis,
     /// The orders that count by their own date and refunds, because invoices were off for them.
     pub orders_without_invoice: u64,
     /// The quarter's sales, less what was taken back of them within the quarter.

@@ -5,9 +5,10 @@ use std::fmt;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
-use shop::{Code, Rejection, Timestamp};
+use shop::{Code, Currency, Rejection, Timestamp};
 use utoipa::{IntoParams, ToSchema};
 
+use super::Difference;
 use crate::report::{Days, Period, ReportFormat};
 
 /// The query of `GET /admin/v1/reports/books`. Without any parameter, the period is the last month.
@@ -58,6 +59,36 @@ pub struct BooksExportQuery {
     pub separator: Option<Separator>,
 }
 
+/// The query of `GET /admin/v1/reports/books/orders`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct DifferenceOrdersQuery {
+    /// Only the orders behind this difference.
+    #[param(inline)]
+    pub difference: Option<Difference>,
+    /// Only the orders in this currency.
+    #[param(value_type = Option<String>, example = "EUR")]
+    pub currency: Option<Currency>,
+    /// `2026-11`, `this` or `last`. The default period is the last month.
+    pub month: Option<String>,
+    /// `2026-Q4`, `this` or `last`.
+    pub quarter: Option<String>,
+    /// `2026`, `this` or `last`.
+    pub year: Option<String>,
+    /// The first day, in the shop's time zone. Defaults to the first day of the month of `date[lte]`.
+    #[param(format = Date)]
+    #[serde(rename = "date[gte]")]
+    pub from: Option<String>,
+    /// The last day, which is included. Defaults to today.
+    #[param(format = Date)]
+    #[serde(rename = "date[lte]")]
+    pub to: Option<String>,
+    /// The maximum number of rows. Defaults to 1,000.
+    #[param(minimum = 1, maximum = 100_000)]
+    pub limit: Option<u32>,
+}
+
 /// The query of `GET /admin/v1/reports/one-stop-shop`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
@@ -93,6 +124,13 @@ pub enum Separator {
 }
 
 impl BooksExportQuery {
+    pub fn days(&self) -> BooksQuery {
+        let Self { month, quarter, year, from, to, .. } = self.clone();
+        BooksQuery { month, quarter, year, from, to }
+    }
+}
+
+impl DifferenceOrdersQuery {
     pub fn days(&self) -> BooksQuery {
         let Self { month, quarter, year, from, to, .. } = self.clone();
         BooksQuery { month, quarter, year, from, to }

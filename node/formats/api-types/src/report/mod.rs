@@ -5,6 +5,7 @@ mod traffic;
 
 use serde::{Deserialize, Serialize};
 use shop::ids::ProductId;
+use shop::invoice::IssueOn;
 use shop::pricing::Percent;
 use shop::{Code, Currency, Money, Rejection};
 use utoipa::{IntoParams, ToSchema};
@@ -116,8 +117,9 @@ pub struct StockReportQuery {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesFigures {
     pub orders: i64,
+    /// Less the units that were swapped, or canceled before they were paid. So are `sales` and `shipping`.
     pub units: i64,
-    /// The units that were refunded or canceled.
+    /// The units that were paid, and then refunded or canceled.
     pub refunded_units: i64,
     /// Discounts on products and shipping, with tax where prices include it. The other amounts are after discounts.
     pub discounts: i64,
@@ -125,7 +127,7 @@ pub struct SalesFigures {
     pub sales: i64,
     /// Without tax.
     pub shipping: i64,
-    /// Refunds and cancellations, without tax.
+    /// What buyers have paid and get back, without tax.
     pub refunds: i64,
     /// `sales + shipping − refunds`
     pub net: i64,
@@ -198,10 +200,10 @@ pub struct TaxGroup {
 /// Taxable amounts and their tax, in minor units.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TaxFigures {
-    /// Products and shipping, after discounts and without tax.
+    /// Products and shipping, after discounts and without tax. What is taken off without a refund lowers it.
     pub sales: i64,
     pub sales_tax: i64,
-    /// Refunds and cancellations, without tax.
+    /// What buyers have paid and get back, without tax.
     pub refunds: i64,
     pub refunds_tax: i64,
     /// `sales − refunds`
@@ -238,9 +240,44 @@ pub struct TaxTotal {
     pub figures: TaxFigures,
 }
 
+/// What the tax of a period adds up.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TaxBasis {
+    /// The invoices and credit notes that are dated in the period.
+    Documents,
+    /// Orders without invoices, each from the day on which it was first paid or shipped.
+    #[default]
+    Orders,
+    /// The documents, and the orders for which invoices were off.
+    Mixed,
+}
+
+impl TaxBasis {
+    /// A period without any tax has the basis that new orders get.
+    pub fn of(has_documents: bool, has_orders: bool, issue_on: IssueOn) -> Self {
+        match (has_documents, has_orders) {
+            (true, true) => Self::Mixed,
+            (true, false) => Self::Documents,
+            (false, false) if issue_on != IssueOn::Never => Self::Documents,
+            (false, _) => Self::Orders,
+        }
+    }
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Documents => "documents",
+            Self::Orders => "orders",
+            Self::Mixed => "mixed",
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TaxReport {
     pub period: Period,
+    #[serde(default)]
+    pub basis: TaxBasis,
     /// Sorted by currency, country and area, with the highest rate first.
     pub data: Vec<TaxRow>,
     /// Whether `limit` has left rows out. The totals include them.

@@ -3,7 +3,7 @@
 use std::iter::successors;
 
 use serde_json::{Value, json};
-use shopnode_api_types::books::{OneStopShopQuery, Quarter};
+use shopnode_api_types::books::{DifferenceOrdersQuery, OneStopShopQuery, Quarter};
 use shopnode_app::books;
 use shopnode_gateway::Problem;
 
@@ -16,6 +16,15 @@ const QUARTERS: usize = 13;
 pub(super) async fn summary(page: Page) -> Result<Screen, Problem> {
     let content = async { Ok(json!({"report": books::summary(&page.call, page.query(&[])?).await?.value})) };
     page.list("books/books.html", content.await)
+}
+
+pub(super) async fn orders(page: Page) -> Result<Screen, Problem> {
+    let content = async {
+        let query: DifferenceOrdersQuery = page.query(&[])?;
+        let chosen = query.difference;
+        Ok(json!({"chosen": chosen, "report": books::difference_orders(&page.call, query).await?.value}))
+    };
+    page.list("books/orders.html", content.await)
 }
 
 pub(super) async fn one_stop_shop(page: Page) -> Result<Screen, Problem> {

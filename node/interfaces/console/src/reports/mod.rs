@@ -28,6 +28,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/reports/traffic", traffic, op::ReportTraffic)
         .get("/console/reports/stock", stock, op::ReportStock)
         .get("/console/books", books::summary, op::ReportBooks)
+        .get("/console/books/orders", books::orders, op::ReportBooksOrders)
         .get("/console/books/one-stop-shop", books::one_stop_shop, op::ReportOneStopShop)
         .get("/console/sql", sql::show, op::GetSqlSchema)
         .post("/console/sql", sql::send, op::RunSqlQuery)

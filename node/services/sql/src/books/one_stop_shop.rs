@@ -15,7 +15,7 @@ use shop::{Currency, Timestamp};
 use shopnode_api_types::books::{
     OneStopShopAmounts, OneStopShopReport, OneStopShopRow, OneStopShopTotal, Quarter, RateType,
 };
-use shopnode_api_types::report::TaxFigures;
+use shopnode_api_types::report::{TaxBasis, TaxFigures};
 
 use super::{OrderFacts, add, get, parse, replacements};
 use crate::reports::entries::{self, Head, Sold, currency, damaged};
@@ -57,6 +57,7 @@ pub fn one_stop_shop(
         period,
         is_enabled: table.is_some_and(|table| table.one_stop_shop),
         home: home.map(str::to_owned),
+        basis: TaxBasis::of(false, false, invoicing.settings.issue_on),
         orders_without_invoice: 0,
         supplies: Vec::new(),
         corrections: Vec::new(),
@@ -72,6 +73,7 @@ pub fn one_stop_shop(
         sum.1.iter_mut().zip(amounts).try_for_each(|(sum, amount)| add(sum, amount))
     };
 
+    let mut has_documents = false;
     let tax_dates = replacements::tax_dates(db, &report.period)?;
     let mut select = db.prepare(TAXES)?;
     let mut rows = select.query(params![report.period.from, report.period.to, home])?;
@@ -80,8 +82,9 @@ pub fn one_stop_shop(
         let area: String = row.get(1)?;
         let country: String = row.get(2)?;
         if let Some(state) = places.member_state(&area, &country, order)?
-            && counts_by_documents(&orders, order)?
+            && orders.counts_by_documents(order)?
         {
+            has_documents = true;
             let own: InvoiceId = get(row, 7)?;
             let sale: InvoiceId = get(row, 8)?;
             let date: String = row.get(9)?;
@@ -96,7 +99,7 @@ pub fn one_stop_shop(
     }
 
     let mut derived = BTreeSet::new();
-    entries::each(db, &report.period, Sold::Here, invoicing, "taxes, services", |entry| {
+    entries::each(db, &report.period, Sold::Taxed, invoicing, "taxes, services", |entry| {
         let mut items = entry.items;
         let mut services = entry.further_items()?;
         while !items.is_empty() || !services.is_empty() {
@@ -114,11 +117,12 @@ pub fn one_stop_shop(
                 continue;
             }
             let order: OrderId = parse(entry.order_id)?;
-            if !counts_by_documents(&orders, order)?
+            if !orders.counts_by_documents(order)?
                 && let Some(state) = places.member_state(&area, &country, order)?
             {
                 let head = Head::unpack(entry.figures)?;
-                let of_sale = if head.is_sale() { quarter } else { Quarter::at(order.created_at(), zone) };
+                let sold_at = if head.is_sale() { None } else { orders.taxed_from(order)? };
+                let of_sale = sold_at.map_or(quarter, |at| Quarter::at(at, zone));
                 count((currency(head.currency)?, of_sale, state), group.percent, amounts)?;
                 derived.insert(order);
             }
@@ -126,15 +130,9 @@ pub fn one_stop_shop(
         Ok(())
     })?;
     report.orders_without_invoice = derived.len() as u64;
+    report.basis = TaxBasis::of(has_documents, !derived.is_empty(), invoicing.settings.issue_on);
     list(sums, table, &mut report)?;
     Ok(report)
-}
-
-/// An order from before invoices were switched on has counted in its own quarter, even if it gets an invoice later.
-fn counts_by_documents(orders: &OrderFacts<'_>, order: OrderId) -> Result<bool, Error> {
-    let since = orders.invoicing.since;
-    Ok(orders.gets_invoice(order)
-        || orders.first_document_at(order)?.is_some_and(|at| at < since || order.created_at() >= since))
 }
 
 fn list(sums: Sums, table: &TaxTable, report: &mut OneStopShopReport) -> Result<(), Error> {

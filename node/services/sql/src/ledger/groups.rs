@@ -1,12 +1,15 @@
-//! Finds the rows of the tax report in which a posting counts.
+//! Finds the rows of the tax report in which a posting or a document counts.
 //!
 //! A pot for Vancouver bears GST and PST, so its net amount is in the row of each. A pot for Austin bears no tax if the shop is
 //! not registered there. It is in the row "US-TX, not registered", which shows how close the shop is to that state's threshold.
 
+use shop::input;
+use shop::invoice::{Invoice, LineKind, Tax};
 use shop::ledger::Posting;
 use shop::order::Order;
 use shop::pricing::Area;
 use shop::pricing::tax::{TaxLine, TaxReason};
+use shop::user::Address;
 use shopnode_api_types::report::TaxGroup;
 
 use crate::schema::json;
@@ -47,22 +50,61 @@ impl<'a> Groups<'a> {
 
     fn without_rate(&self, reason: Option<TaxReason>) -> TaxGroup {
         let pricing = self.order.pricing.as_deref();
-        let is_by_vat_id = matches!(reason, Some(TaxReason::IntraCommunitySupply | TaxReason::ReverseCharge));
-        let check = pricing.and_then(|pricing| pricing.vat_check.as_ref()).filter(|_| is_by_vat_id);
+        let check = pricing.and_then(|pricing| pricing.vat_check.as_ref()).filter(|_| is_by_vat_id(reason));
         let is_of_line =
             pricing.is_some_and(|pricing| pricing.lines.iter().any(|line| line.tax_reason == reason));
-        let in_us = address(self.order).filter(|address| address.country == "US").map(Area::of);
-        TaxGroup {
-            country: check.map(|check| check.country.as_str()).or(country(self.order)).map(str::to_owned),
-            area: in_us
-                .filter(|place| place.country() == "US" && !place.lacks_region())
-                .map(|place| format!("US-{}", place.region())),
-            reason: match reason {
-                None => Some("tax_not_set_up".into()),
-                Some(TaxReason::ExemptGoods) if !is_of_line => Some("exempt_shipping".into()),
-                Some(_) => json(&reason),
-            },
-            ..TaxGroup::default()
-        }
+        let country = check.map(|check| check.country.as_str()).or(country(self.order));
+        untaxed(reason, country, address(self.order), is_of_line)
+    }
+}
+
+/// Returns the row for one tax of a document's group, or for the group if it has no tax.
+pub(crate) fn document_group(invoice: &Invoice, position: usize, tax: Option<&Tax>) -> TaxGroup {
+    let destination = invoice.destination.as_deref();
+    if let Some(tax) = tax {
+        return TaxGroup {
+            country: if tax.area.is_everywhere() { destination } else { Some(tax.area.country()) }
+                .map(str::to_owned),
+            area: Some(tax.area.to_string()),
+            name: Some(tax.name.clone()),
+            percent: tax.percent,
+            reason: None,
+        };
+    }
+    let reason = invoice.groups.get(position).and_then(|group| group.reason);
+    let buyer = invoice.buyer.as_ref().map(|buyer| buyer.reveal());
+    let vat_id = buyer.and_then(|buyer| buyer.vat_id.as_deref()).filter(|_| is_by_vat_id(reason));
+    let issuer = vat_id.and_then(|id| input::country(id.get(..2)?));
+    let address = buyer.and_then(|buyer| buyer.shipping_address.as_ref().or(buyer.address.as_ref()));
+    let is_of_line = invoice
+        .lines
+        .iter()
+        .any(|line| usize::from(line.group) == position && line.kind != LineKind::Shipping);
+    untaxed(reason, issuer.or(destination), address, is_of_line)
+}
+
+fn is_by_vat_id(reason: Option<TaxReason>) -> bool {
+    matches!(reason, Some(TaxReason::IntraCommunitySupply | TaxReason::ReverseCharge))
+}
+
+/// `is_of_line` is false if only shipping has this reason.
+fn untaxed(
+    reason: Option<TaxReason>,
+    country: Option<&str>,
+    address: Option<&Address>,
+    is_of_line: bool,
+) -> TaxGroup {
+    let in_us = address.filter(|address| address.country == "US").map(Area::of);
+    TaxGroup {
+        country: country.map(str::to_owned),
+        area: in_us
+            .filter(|place| place.country() == "US" && !place.lacks_region())
+            .map(|place| format!("US-{}", place.region())),
+        reason: match reason {
+            None => Some("tax_not_set_up".into()),
+            Some(TaxReason::ExemptGoods) if !is_of_line => Some("exempt_shipping".into()),
+            Some(_) => json(&reason),
+        },
+        ..TaxGroup::default()
     }
 }

@@ -3,14 +3,13 @@
 //! A sale has the postings "2 mugs, 25.04 + 4.76" and "shipping, 4.12 + 0.78". They become one order with two units, `sales` of
 //! 25.04 for the mug, `shipping` of 4.12 for no product, and 29.16 + 5.54 under VAT at 19 %.
 
+mod changes;
 mod groups;
 mod past;
 #[cfg(test)]
-mod steps;
+pub(crate) mod steps;
 #[cfg(test)]
 mod tests;
-
-use std::borrow::Cow;
 
 use shop::Timestamp;
 use shop::ids::ProductId;
@@ -20,7 +19,10 @@ use shop::pricing::promotion::PromotionStatus;
 use shop::pricing::spread;
 use shopnode_api_types::report::{SalesFigures, TaxFigures, TaxGroup};
 
+use self::changes::balance_of_goods;
+pub(crate) use self::changes::{Change, Share, changes, refund_of};
 use self::groups::Groups;
+pub(crate) use self::groups::document_group;
 
 pub(crate) struct Ledger<'a> {
     pub groups: Vec<TaxGroup>,
@@ -42,43 +44,23 @@ pub(crate) struct Entry<'a> {
     pub promotions: Vec<(&'a str, i64)>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    Sale,
-    /// The sale of the lines that an edit adds. It is no further order.
-    Addition,
-    Refund,
-}
-
 impl<'a> Ledger<'a> {
     /// Returns `None` if the order is not a sale.
     pub fn of(order: &'a Order, recorded: &[ledger::Entry]) -> Option<Self> {
-        if recorded.iter().all(|entry| entry.postings.is_empty())
-            || order.lines.iter().all(Line::is_gift_card)
-        {
+        let all = changes(order, recorded);
+        if all.is_empty() || order.lines.iter().all(Line::is_gift_card) {
             return None;
         }
         let mut groups = Groups::of(order);
         let mut entries = Vec::new();
-        for (position, entry) in recorded.iter().enumerate().filter(|(_, entry)| !entry.postings.is_empty()) {
-            let goods = |end: usize| ledger::without_gift_cards(order, ledger::balance(&recorded[..end]));
-            let postings = match order.has_gift_cards() {
-                true => Cow::Owned(ledger::difference(&goods(position), goods(position + 1))),
-                false => Cow::Borrowed(&entry.postings[..]),
-            };
-            let kind = match entry.reason {
-                Reason::Sale => Kind::Sale,
-                Reason::ItemsAdded => Kind::Addition,
-                _ if postings.is_empty() => continue,
-                _ => Kind::Refund,
-            };
-            let mut entry = Entry::of(order, kind, entry.at, &postings, &mut groups);
+        for change in all.iter().filter(|change| sells(change) || !change.goods.is_empty()) {
+            let mut entry = Entry::of(order, change, &mut groups);
             if order.has_services() {
-                let [before, after] =
-                    [position, position + 1].map(|end| ledger::services(order, &goods(end)));
-                for change in ledger::difference(&before, after) {
-                    let taxes = groups.taxes_of(&change).into_iter();
-                    entry.services.extend(taxes.map(|(group, tax)| (group, [change.net, tax])));
+                let [before, after] = [change.position, change.position + 1]
+                    .map(|end| ledger::services(order, &balance_of_goods(order, &recorded[..end])));
+                for posting in ledger::difference(&before, after) {
+                    let taxes = groups.taxes_of(&posting).into_iter();
+                    entry.services.extend(taxes.map(|(group, tax)| (group, [posting.net, tax])));
                 }
             }
             entries.push(entry);
@@ -88,52 +70,54 @@ impl<'a> Ledger<'a> {
     }
 }
 
+/// The lines that an edit adds are sold too, but are no further order.
+fn sells(change: &Change<'_>) -> bool {
+    matches!(change.reason, Reason::Sale | Reason::ItemsAdded)
+}
+
 impl<'a> Entry<'a> {
-    fn of(
-        order: &'a Order,
-        kind: Kind,
-        at: Timestamp,
-        postings: &[Posting],
-        groups: &mut Groups<'_>,
-    ) -> Self {
-        let sign = if kind == Kind::Refund { -1 } else { 1 };
+    fn of(order: &'a Order, change: &Change<'_>, groups: &mut Groups<'_>) -> Self {
+        let is_new = change.reason == Reason::Sale;
         let mut discounts = Discounts::of(order);
-        let on_shipping = if kind == Kind::Sale { discounts.add_shipping() } else { 0 };
-        let mut other = Amounts { discounts: on_shipping, ..Amounts::default() };
-        let mut products = Vec::<(ProductId, Amounts)>::new();
-        let mut taxes = Vec::<(i64, i64)>::new();
-        for posting in postings {
-            let mut amounts =
-                Amounts { units: posting.units, discounts: 0, net: posting.net, tax: posting.tax() };
+        let on_shipping = if is_new { discounts.add_shipping() } else { 0 };
+        let mut other = SalesFigures { discounts: on_shipping, ..SalesFigures::default() };
+        let mut products = Vec::<(Option<ProductId>, SalesFigures)>::new();
+        let mut taxes = Vec::<TaxFigures>::new();
+        for posting in change.goods.iter() {
+            let mut figures = sales_figures(posting, change.refunded);
             if let Subject::Item(position) = posting.subject
                 && let Some(line) = order.lines.get(usize::from(position))
             {
-                amounts.discounts =
-                    if kind == Kind::Refund { 0 } else { discounts.add_units(position, line, posting.units) };
-                let known = products.iter().position(|(product, _)| *product == line.product);
-                let at = known.unwrap_or(products.len());
-                products.extend(known.is_none().then_some((line.product, Amounts::default())));
-                products[at].1.add(amounts, sign);
+                if sells(change) {
+                    figures.discounts = discounts.add_units(position, line, posting.units);
+                }
+                match products.iter_mut().find(|(product, _)| *product == Some(line.product)) {
+                    Some((_, sum)) => *sum = plus(*sum, figures),
+                    None => products.push((Some(line.product), figures)),
+                }
             } else {
-                other.add(amounts, sign);
+                if sells(change) || posting.subject == Subject::Shipping {
+                    figures.shipping = std::mem::take(&mut figures.sales);
+                }
+                other = plus(other, figures);
             }
             for (group, tax) in groups.taxes_of(posting) {
-                taxes.resize(taxes.len().max(group + 1), (0, 0));
-                taxes[group] = (taxes[group].0 + sign * posting.net, taxes[group].1 + sign * tax);
+                taxes.resize(taxes.len().max(group + 1), TaxFigures::default());
+                let more = change.refunded.tax_figures(posting.net, tax);
+                taxes[group] = TaxFigures::of(sum(taxes[group].values(), more.values()));
             }
         }
-        let mut whole = other;
-        products.iter().for_each(|(_, amounts)| whole.add(*amounts, 1));
-        let products = products.into_iter().map(|(product, amounts)| (Some(product), amounts, 0));
-        let products = products
-            .chain([(None, other, other.net)])
-            .filter(|(_, amounts, _)| *amounts != Amounts::default())
-            .map(|(product, amounts, shipping)| (product, amounts.figures(kind, shipping)));
+        products.push((None, other));
+        products.retain(|(_, figures)| *figures != SalesFigures::default());
+        let whole =
+            products.iter().fold(SalesFigures::default(), |whole, (_, figures)| plus(whole, *figures));
+        let orders = i64::from(is_new);
+        products.iter_mut().for_each(|(_, figures)| figures.orders = orders);
         Entry {
-            at,
-            figures: whole.figures(kind, other.net),
-            products: products.collect(),
-            taxes: taxes.into_iter().map(|(net, tax)| tax_figures(kind, net, tax)).collect(),
+            at: change.at,
+            figures: SalesFigures { orders, ..whole },
+            products,
+            taxes,
             promotions: discounts.by_promotion(),
             services: Vec::new(),
         }
@@ -189,53 +173,26 @@ impl<'a> Discounts<'a> {
     }
 }
 
-fn tax_figures(kind: Kind, net: i64, tax: i64) -> TaxFigures {
-    match kind {
-        Kind::Sale | Kind::Addition => {
-            TaxFigures { sales: net, sales_tax: tax, net, tax, ..TaxFigures::default() }
-        }
-        Kind::Refund => {
-            TaxFigures { refunds: net, refunds_tax: tax, net: -net, tax: -tax, ..TaxFigures::default() }
-        }
+fn sales_figures(posting: &Posting, refunded: Share) -> SalesFigures {
+    let TaxFigures { sales, refunds, net, tax, .. } = refunded.tax_figures(posting.net, posting.tax());
+    let refunded_units = -refunded.of(posting.units);
+    let units = posting.units + refunded_units;
+    SalesFigures {
+        units,
+        refunded_units,
+        sales,
+        refunds,
+        net,
+        tax,
+        total: net + tax,
+        ..SalesFigures::default()
     }
 }
 
-/// What is sold, or taken back.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Amounts {
-    units: i64,
-    discounts: i64,
-    net: i64,
-    tax: i64,
+fn plus(one: SalesFigures, other: SalesFigures) -> SalesFigures {
+    SalesFigures::of(sum(one.values(), other.values()))
 }
 
-impl Amounts {
-    fn add(&mut self, other: Amounts, sign: i64) {
-        self.units += sign * other.units;
-        self.discounts += sign * other.discounts;
-        self.net += sign * other.net;
-        self.tax += sign * other.tax;
-    }
-
-    /// `shipping` is the part of a sale's net amount that is not for products.
-    fn figures(self, kind: Kind, shipping: i64) -> SalesFigures {
-        let Amounts { units, discounts, net, tax } = self;
-        let none = SalesFigures::default();
-        let figures = match kind {
-            Kind::Sale | Kind::Addition => SalesFigures {
-                orders: (kind == Kind::Sale).into(),
-                units,
-                discounts,
-                sales: net - shipping,
-                shipping,
-                net,
-                tax,
-                ..none
-            },
-            Kind::Refund => {
-                SalesFigures { refunded_units: units, refunds: net, net: -net, tax: -tax, ..none }
-            }
-        };
-        SalesFigures { total: figures.net + figures.tax, ..figures }
-    }
+fn sum<const N: usize>(one: [i64; N], other: [i64; N]) -> [i64; N] {
+    std::array::from_fn(|at| one[at] + other[at])
 }

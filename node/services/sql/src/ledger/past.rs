@@ -4,9 +4,44 @@
 use shop::ids::ProductId;
 use shop::past_order::{PastLine, PastOrder};
 use shop::pricing::{half_up, spread};
-use shopnode_api_types::report::TaxGroup;
+use shopnode_api_types::report::{SalesFigures, TaxGroup};
 
-use super::{Amounts, Entry, Kind, Ledger, tax_figures};
+use super::{Entry, Ledger, Share};
+
+/// What is sold.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Amounts {
+    units: i64,
+    discounts: i64,
+    net: i64,
+    tax: i64,
+}
+
+impl Amounts {
+    fn add(&mut self, other: Amounts, sign: i64) {
+        self.units += sign * other.units;
+        self.discounts += sign * other.discounts;
+        self.net += sign * other.net;
+        self.tax += sign * other.tax;
+    }
+
+    /// `shipping` is the part of the net amount that is not for products.
+    fn figures(self, shipping: i64) -> SalesFigures {
+        let Amounts { units, discounts, net, tax } = self;
+        let (sales, total) = (net - shipping, net + tax);
+        SalesFigures {
+            orders: 1,
+            units,
+            discounts,
+            sales,
+            shipping,
+            net,
+            tax,
+            total,
+            ..SalesFigures::default()
+        }
+    }
+}
 
 impl<'a> Ledger<'a> {
     /// Returns `None` if the order is not a sale.
@@ -24,22 +59,27 @@ impl<'a> Ledger<'a> {
         let sale = Amounts { units, discounts: order.discount.amount, net: total - tax, tax };
         let (products, other) = share(order, sale, goods);
         let shipping = sale.net - goods;
-        let products =
-            products.into_iter().map(|(product, amounts)| (Some(product), amounts.figures(Kind::Sale, 0)));
-        let entry = |kind, amounts: Amounts, shipping, products| Entry {
+        let products = products.into_iter().map(|(product, amounts)| (Some(product), amounts.figures(0)));
+        let entry = |figures: SalesFigures, refunded: Share, products| Entry {
             at: order.created_at,
             services: Vec::new(),
-            figures: amounts.figures(kind, shipping),
+            figures,
             products,
-            taxes: vec![tax_figures(kind, amounts.net, amounts.tax)],
-            promotions: Vec::from_iter(order.discount_code.as_deref().map(|code| (code, amounts.discounts))),
+            taxes: vec![refunded.tax_figures(figures.net, figures.tax)],
+            promotions: Vec::from_iter(order.discount_code.as_deref().map(|code| (code, figures.discounts))),
         };
-        let other = (other != Amounts::default()).then(|| (None, other.figures(Kind::Sale, shipping)));
-        let mut entries = vec![entry(Kind::Sale, sale, shipping, products.chain(other).collect())];
+        let other = (other != Amounts::default()).then(|| (None, other.figures(shipping)));
+        let mut entries = vec![entry(sale.figures(shipping), Share::NONE, products.chain(other).collect())];
         if order.refunded.amount > 0 {
-            let net = net_of(order.refunded.amount);
-            let refund = Amounts { net, tax: order.refunded.amount - net, ..Amounts::default() };
-            entries.push(entry(Kind::Refund, refund, 0, vec![(None, refund.figures(Kind::Refund, 0))]));
+            let (refunds, total) = (net_of(order.refunded.amount), -order.refunded.amount);
+            let refund = SalesFigures {
+                refunds,
+                net: -refunds,
+                tax: total + refunds,
+                total,
+                ..SalesFigures::default()
+            };
+            entries.push(entry(refund, Share::ALL, vec![(None, refund)]));
         }
         let group = TaxGroup {
             country: order.country.clone(),

@@ -8,19 +8,20 @@ use rand::{RngExt, SeedableRng};
 use shop::VERSIONS;
 use shop::ids::{OrderId, PaymentId};
 use shop::invoice::testing::settings;
-use shop::invoice::{Invoice, IssueInvoice, IssueOn, invoicing};
-use shop::ledger::entries;
+use shop::invoice::{Invoice, IssueInvoice, IssueOn};
+use shop::ledger::{Reason, entries};
 use shop::order::testing::{Desk, dashboard_refund, edit};
 use shop::order::{AdjustmentKind, CancelUnits, EraseOrders, ExemptionProof, FulfilOrder, Order, Status};
 use shop::payment::{
     DisputeStatus, Purpose, RefundItems, RefundOrder, RefundState, Report, is_to_send, still_owed,
 };
 use shop::pricing::tax::{TaxLine, TaxReason};
-use shopnode_api_types::report::{SalesFigures, TaxFigures};
+use shopnode_api_types::report::{SalesFigures, TaxBasis, TaxFigures};
 
 use super::steps::{self, adjust, take_back};
 use super::{Entry, Ledger};
-use crate::reports::tests::{by_invoice, days, open_shop, order_to};
+use crate::books::tests::{Closed, close};
+use crate::reports::tests::{by_invoice, open_shop, order_to};
 use crate::testing::Bench;
 
 fn ledger(order: &Order) -> Option<Ledger<'_>> {
@@ -91,16 +92,18 @@ fn check(order: &Order) {
     let is_unknown = (has_failure && (is_contested || has_older_refund))
         || (order.ledger.is_empty() && order.disputes().next().is_some());
     if order.status != Status::Canceled && !order.cancel_wanted && !is_unknown {
-        assert_eq!(all.total, price(order));
+        assert_eq!(all.total, price(order) + order.balance().uncredited);
     }
     if all.total == order.totals.total && order.status != Status::Canceled {
         assert_eq!(all.tax, order.totals.tax);
     }
     assert!((0..groups.len()).map(of_group).all(|figures| figures.net >= 0 && figures.tax >= 0));
     if order.lines.iter().all(|line| order.priced_units(line) == line.quantity) {
-        for (figures, stored) in
-            (0..groups.len()).map(of_group).zip(order.pricing.iter().flat_map(|pricing| &pricing.taxes))
-        {
+        let mut recorded = shop::ledger::entries(order).into_owned();
+        recorded.retain(|entry| matches!(entry.reason, Reason::Sale | Reason::ItemsAdded));
+        let sold = Ledger::of(order, &recorded).unwrap().entries;
+        for (at, stored) in order.pricing.iter().flat_map(|pricing| &pricing.taxes).enumerate() {
+            let figures = TaxFigures::of(sum(sold.iter().map(|entry| entry.taxes[at].values())));
             assert_eq!((figures.sales, figures.sales_tax), (stored.net, stored.amount));
         }
     }
@@ -239,22 +242,27 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
                     .for_each(|name| *seen.entry(name).or_default() += 1);
             }
         }
-        let invoicing = invoicing(&desk.harness.view()).unwrap();
-        let now = desk.harness.now();
-        let period = days(Some("2026-01-01"), Some("2026-12-31"), None).unwrap().period;
-        let figures = bench.read(move |db| {
-            let report = crate::reports::tax(db, &invoicing, period.clone(), 100)?.totals[0].figures;
-            let books = crate::books::books(db, period, &invoicing, now)?.report.data.remove(0);
+        let disagreements = bench.read(|db| {
             let mismarked = "SELECT count(*) FROM order_taxes JOIN orders ON id = order_id WHERE is_test_order IS NOT is_test";
             assert_eq!(db.query_one(mismarked, [], |row| row.get::<_, i64>(0))?, 0);
-            Ok((db.query_one(DISAGREEMENTS, [], |row| row.get::<_, i64>(0))?, report, books))
+            Ok(db.query_one(DISAGREEMENTS, [], |row| row.get::<_, i64>(0))?)
         });
-        let (disagreements, report, books) = figures.await.unwrap();
+        let disagreements = disagreements.await.unwrap();
+        let Closed { books, sales, .. } = close(&bench, "2026-01-01", "2026-12-31").await.unwrap();
         assert_eq!(
             (disagreements, books.documents.total, books.documents.tax, books.money.total),
-            (0, report.net + report.tax, report.tax, money),
+            (0, sales.total, sales.tax, money),
             "seed {seed}"
         );
+        // The histories take about eight days, and some of them cross midnight.
+        for day in (1..=9).map(|day| format!("2026-01-0{day}")) {
+            let Some(Closed { books, tax, basis, .. }) = close(&bench, &day, &day).await else { continue };
+            assert_eq!(
+                (tax.tax, tax.net + tax.tax, basis),
+                (books.documents.tax, books.documents.total, TaxBasis::Documents),
+                "seed {seed}, {day}"
+            );
+        }
     }
     let kinds = "ItemsAdded, Cancellation, Return, PriceReduction, TaxCorrection, WriteOff, Refund, Dispute, Provider, Assigned, Exchange, \
     Requested Failed, UnitsCanceled Failed, OrderCanceled Failed, PaidTwice Pending, test, withdrawal, part payment";

@@ -70,8 +70,7 @@ impl Changes {
 
     fn add(&mut self, entry: &[Value], sign: i64) -> Result<(), Error> {
         use Value::{Blob, Integer, Text};
-        let [Text(order), _, Integer(at), Blob(figures), Blob(products), Blob(taxes), Blob(promotions), ..] =
-            entry
+        let [Text(order), _, Integer(at), Blob(figures), Blob(products), _, Blob(promotions), ..] = entry
         else {
             return Err(damaged());
         };
@@ -80,13 +79,8 @@ impl Changes {
             let Some(day) = day_of(*at, &self.zone) else { return Ok(()) };
             self.day = day;
         }
-        let parts: [(Part, &[u8]); 5] = [
-            (Part::Country, &[]),
-            (Part::TaxTotal, &[]),
-            (Part::Product, products),
-            (Part::Tax, taxes),
-            (Part::Promotion, promotions),
-        ];
+        let parts: [(Part, &[u8]); 3] =
+            [(Part::Country, &[]), (Part::Product, products), (Part::Promotion, promotions)];
         for (part, items) in parts {
             part.split(figures, items, |currency, name, figures| {
                 let mut key = first_key(part, self.day.start.max(0).cast_unsigned());

@@ -49,9 +49,12 @@ impl<'a> Head<'a> {
 /// The orders whose entries are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Sold {
-    Here,
     /// Also those that were imported from another system.
     Anywhere,
+    /// Only those from another system.
+    Imported,
+    /// Only the shop's own that are paid or shipped. No entry counts before that.
+    Taxed,
     /// Only the test orders that count.
     InTests,
 }
@@ -88,11 +91,11 @@ pub(super) fn queries(sold: Sold, column: &str, separate_test_orders: bool) -> V
     );
     let own_orders = format!("{counted} AND order_id >= ?1 AND order_id < ?2 AND +at < ?4");
     let earlier_orders = format!("{counted} AND entry > 0 AND at >= ?3 AND at < ?4 AND +order_id < ?1");
+    let imported = format!("{select} FROM past_ledger WHERE at >= ?3 AND at < ?4");
     match sold {
-        Sold::Here => vec![own_orders, earlier_orders],
-        Sold::Anywhere => {
-            vec![own_orders, earlier_orders, format!("{select} FROM past_ledger WHERE at >= ?3 AND at < ?4")]
-        }
+        Sold::Anywhere => vec![own_orders, earlier_orders, imported],
+        Sold::Imported => vec![imported],
+        Sold::Taxed => vec![format!("{counted} AND taxed_at >= ?3 AND taxed_at < ?4")],
         Sold::InTests => vec![format!("{counted} AND is_test AND at >= ?3 AND at < ?4")],
     }
 }

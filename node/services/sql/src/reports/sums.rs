@@ -6,14 +6,14 @@ use foldhash::fast::RandomState;
 use rusqlite::Connection;
 use shop::invoice::Invoicing;
 use shop::{Currency, Timestamp};
-use shopnode_api_types::report::{Period, SalesFigures, TaxFigures};
+use shopnode_api_types::report::Period;
 use smallvec::SmallVec;
 
 use super::entries::{self, Head, Sold, currency, damaged};
 use super::{daily, too_large};
 use crate::{Error, packed};
 
-/// The values of [`SalesFigures`], or those of [`TaxFigures`] followed by zeros.
+/// The values of `SalesFigures`.
 pub(super) type Figures = [i64; 10];
 
 /// A way to divide an entry into items.
@@ -22,18 +22,14 @@ pub(super) enum Part {
     Country,
     Product,
     Promotion,
-    Tax,
-    /// One item, in which an amount with several taxes counts once.
-    TaxTotal,
 }
 
 impl Part {
     fn column(self) -> &'static str {
         match self {
-            Self::Country | Self::TaxTotal => "x''",
+            Self::Country => "x''",
             Self::Product => "products",
             Self::Promotion => "promotions",
-            Self::Tax => "taxes",
         }
     }
 
@@ -45,24 +41,13 @@ impl Part {
         mut visit: impl FnMut([u8; 3], &[u8], Figures) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let head = Head::unpack(figures)?;
-        let padded = |values: [i64; 6]| std::array::from_fn(|at| values.get(at).copied().unwrap_or(0));
         match self {
             Self::Country => visit(head.currency, head.country, head.figures.values())?,
             Self::Promotion if items.is_empty() => visit(head.currency, &[], head.figures.values())?,
-            Self::TaxTotal => {
-                let SalesFigures { sales, shipping, refunds, net, tax, .. } = head.figures;
-                let (sales_tax, refunds_tax) = if head.is_sale() { (tax, 0) } else { (0, -tax) };
-                let total = TaxFigures { sales: sales + shipping, sales_tax, refunds, refunds_tax, net, tax };
-                visit(head.currency, &[], padded(total.values()))?;
-            }
-            Self::Product | Self::Promotion | Self::Tax => {}
+            Self::Product | Self::Promotion => {}
         }
         while !items.is_empty() {
-            let item = match self {
-                Self::Tax => packed::take(&mut items).map(|(key, values)| (key, padded(values))),
-                _ => packed::take(&mut items),
-            };
-            let (key, figures) = item.ok_or_else(damaged)?;
+            let (key, figures) = packed::take(&mut items).ok_or_else(damaged)?;
             visit(head.currency, key, figures)?;
         }
         Ok(())

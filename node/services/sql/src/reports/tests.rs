@@ -89,7 +89,7 @@ pub(crate) fn by_invoice() -> Choice {
     Choice { provider: Provider::Manual, method: String::new(), capture: None }
 }
 
-fn at(desk: &mut Desk, time: &str) {
+pub(crate) fn at(desk: &mut Desk, time: &str) {
     let passed = time.parse::<Timestamp>().unwrap().since(desk.harness.now());
     desk.harness.pass_millis(passed);
 }
@@ -120,9 +120,11 @@ async fn tax(bench: &Bench, month: &str) -> Vec<String> {
     let settings = settings(bench);
     let report = bench.read(move |db| super::tax(db, &settings, period, 100)).await.unwrap();
     let of_sales = sales(bench, month, SalesGrouping::Day, 1).await.totals;
+    // In these tests, only the orders in euros are paid.
+    let paid = of_sales.iter().filter(|total| total.currency == Currency::EUR);
     let totals = report.totals.iter().map(|total| (total.figures.net, total.figures.tax));
-    assert!(totals.eq(of_sales.iter().map(|total| (total.figures.net, total.figures.tax))));
-    rows(report.csv())
+    assert!(totals.eq(paid.map(|total| (total.figures.net, total.figures.tax))));
+    rows(report.csv()).iter().map(|row| row.strip_suffix(",orders").unwrap().to_owned()).collect()
 }
 
 #[test]
@@ -167,17 +169,18 @@ async fn an_edit_counts_on_its_own_day() {
     assert_eq!(sales(&bench, "2026-10", SalesGrouping::Promotion, 100).await, october);
     assert_eq!(
         rows(sales(&bench, "2026-11", SalesGrouping::Day, 100).await.csv()),
-        ["2026-11-02,EUR,0,1,1,1.34,12.03,0.00,40.50,-28.47,-6.86,-35.33"]
+        ["2026-11-02,EUR,0,1,1,1.34,1.22,0.00,29.69,-28.47,-6.86,-35.33"]
     );
+    // Only the 35.33 that go back are a refund. The rest of the pot has paid for the book.
     let period = days(None, None, Some("2026-11")).unwrap().period;
     let settings = settings(&bench);
     let report = bench.read(move |db| super::tax(db, &settings, period, 100)).await.unwrap();
-    assert_eq!((report.totals[0].figures.sales_tax, report.totals[0].figures.refunds_tax), (84, 770));
+    assert_eq!((report.totals[0].figures.sales_tax, report.totals[0].figures.refunds_tax), (-122, 564));
     assert_eq!(
         rows(report.csv()),
         [
-            "DE,DE,VAT,19,,EUR,0.00,0.00,40.50,7.70,-40.50,-7.70",
-            "DE,DE,VAT,7,,EUR,12.03,0.84,0.00,0.00,12.03,0.84"
+            "DE,DE,VAT,19,,EUR,-10.81,-2.06,29.69,5.64,-40.50,-7.70,orders",
+            "DE,DE,VAT,7,,EUR,12.03,0.84,0.00,0.00,12.03,0.84,orders"
         ]
     );
 }
@@ -209,7 +212,7 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
         [
             "2026-10-01,EUR,1,3,0,10.34,93.03,4.90,0.00,97.93,17.09,115.02",
             "2026-10-25,EUR,1,1,0,0.00,45.00,4.90,0.00,49.90,5.99,55.89",
-            "2026-10-25,JPY,1,3,1,0,2997,490,999,2488,0,2488",
+            "2026-10-25,JPY,1,2,0,0,1998,490,0,2488,0,2488",
         ]
     );
     let tax_of_october = tax(&bench, "2026-10").await;
@@ -220,7 +223,6 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
             "CA,CA-BC,GST,5,,EUR,49.90,2.50,0.00,0.00,49.90,2.50",
             "DE,DE,VAT,19,,EUR,85.27,16.20,0.00,0.00,85.27,16.20",
             "DE,DE,VAT,7,,EUR,12.66,0.89,0.00,0.00,12.66,0.89",
-            "CH,,,0,export,JPY,3487,0,999,0,2488,0",
         ]
     );
 
@@ -250,7 +252,7 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
     );
     assert_eq!(
         rows(sales(&bench, "2026-12", SalesGrouping::Country, 100).await.csv()),
-        ["CH,JPY,0,0,2,0,0,0,2488,-2488,0,-2488"]
+        ["CH,JPY,0,-2,0,0,-1998,-490,0,-2488,0,-2488"]
     );
 
     let names = |report: &SalesReport| {
@@ -317,7 +319,7 @@ async fn daily_sums_give_the_same_reports_as_the_entries() {
     for zone in ["Europe/Berlin", "Asia/Kathmandu", "Europe/Berlin"] {
         bench.desk.settings(|settings| settings.time_zone = Some(zone.into()));
         assert_eq!(bench.read(|db| daily::zone(db)).await.unwrap().unwrap(), zone);
-        let mut all = vec![json!(tax(&bench, "2026-10").await)];
+        let mut all = Vec::new();
         for by in
             [SalesGrouping::Day, SalesGrouping::Product, SalesGrouping::Country, SalesGrouping::Promotion]
         {
@@ -340,16 +342,20 @@ async fn a_report_reads_only_its_period() {
             let plan = |query| {
                 db.query_row(&format!("EXPLAIN QUERY PLAN {query}"), [0; 4], |row| row.get::<_, String>(3))
             };
-            let queries = [Sold::Here, Sold::InTests].map(|sold| queries(sold, "taxes", true)).concat();
+            let queries = [Sold::Anywhere, Sold::InTests, Sold::Taxed]
+                .map(|sold| queries(sold, "taxes", true))
+                .concat();
             Ok(Vec::from_iter(queries.into_iter().map(|query| plan(query).unwrap())))
         })
         .await;
     let expected = [
-        "PRIMARY KEY (order_id>? AND order_id<?)",
-        "INDEX ledger_0 (at>? AND at<?)",
-        "INDEX ledger_1 (at>? AND at<?)",
+        "ledger USING PRIMARY KEY (order_id>? AND order_id<?)",
+        "ledger USING INDEX ledger_0 (at>? AND at<?)",
+        "past_ledger USING INDEX past_ledger_0 (at>? AND at<?)",
+        "ledger USING INDEX ledger_1 (at>? AND at<?)",
+        "ledger USING INDEX ledger_2 (taxed_at>? AND taxed_at<?)",
     ];
-    assert_eq!(plans.unwrap(), expected.map(|way| format!("SEARCH ledger USING {way}")));
+    assert_eq!(plans.unwrap(), expected.map(|way| format!("SEARCH {way}")));
 }
 
 #[tokio::test]

@@ -3,13 +3,17 @@
 use rusqlite::types::Value;
 use shop::ids::InvoiceId;
 use shop::invoice::{Invoice, Invoices, Line, Tax, TaxGroup};
+use shop::pricing::tax::TaxReason;
 use shop::user::Scope;
 
+use super::sales::tax_key;
+use crate::ledger::document_group;
+use crate::packed::pack;
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
 impl Projected for Invoices {
-    const TABLES: &'static [&'static Table] = &[&INVOICES, &INVOICE_LINES, &INVOICE_TAXES];
+    const TABLES: &'static [&'static Table] = &[&INVOICES, &INVOICE_LINES, &INVOICE_TAXES, &DOCUMENT_TAXES];
 
     fn owner(id: &InvoiceId) -> Vec<Value> {
         vec![id.cell()]
@@ -21,12 +25,19 @@ impl Projected for Invoices {
         for (position, line) in invoice.lines.iter().enumerate() {
             add_line(rows, id, invoice, sign, position, line);
         }
+        let mut reported = Vec::new();
         for (number, group) in invoice.groups.iter().enumerate() {
             let untaxed = group.taxes.is_empty().then_some(None);
             for (position, tax) in group.taxes.iter().map(Some).chain(untaxed).enumerate() {
                 add_tax(rows, id, invoice, (number, position), group, tax);
+                // A gift card becomes a sale when it is spent.
+                if group.reason != Some(TaxReason::GiftCard) {
+                    let amounts = [sign * group.net, sign * tax.map_or(0, |tax| tax.amount), position as i64];
+                    reported.push((tax_key(&document_group(invoice, number, tax)), amounts));
+                }
             }
         }
+        add_reported(rows, id, pack(reported));
     }
 }
 
@@ -136,5 +147,15 @@ table! {
         /// The part of `net` that is for services. 0 for orders from before the upgrade to 0.4
         services_net INTEGER = invoice.kind.sign() * group.services.0,
         services_tax INTEGER = invoice.kind.sign() * group.services.1.get(key.1).copied().unwrap_or(0),
+    }
+}
+
+table! {
+    /// What each document adds to the tax report.
+    DOCUMENT_TAXES { name: "document_taxes", owner: &["invoice_id"], key: &["invoice_id"] }
+    fn add_reported(id: InvoiceId, packed: Value) {
+        invoice_id TEXT = id,
+        /// Under the key of each row of the report: the net amount, the tax, and its position among the taxes on that amount
+        taxes BLOB = packed,
     }
 }

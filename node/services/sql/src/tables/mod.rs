@@ -32,7 +32,7 @@ pub(crate) use self::sales::tax_group;
 use crate::record::Source;
 
 /// Raise it when a record gets other rows although the tables stay the same. Nodes then rebuild.
-pub(crate) const REVISION: u32 = 9;
+pub(crate) const REVISION: u32 = 10;
 
 pub(crate) static SOURCES: &[Source] = &[
     Source::of::<Orders>(),

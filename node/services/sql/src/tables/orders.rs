@@ -9,7 +9,7 @@ use shop::user::{Address, Scope};
 use super::lists::{self, ORDER_MARKS, ORDER_WORDS};
 use super::payments::{self, PAYMENTS, REFUNDS};
 use super::returns::{self, RETURN_LINES, RETURNS};
-use super::sales::{self, LEDGER, MOVEMENTS, ORDER_TAXES};
+use super::sales::{self, LEDGER, MOVEMENTS, ORDER_TAXES, SALE_CHANGES};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
@@ -25,6 +25,7 @@ impl Projected for Orders {
         &PROMOTION_USES,
         &ORDER_TAXES,
         &LEDGER,
+        &SALE_CHANGES,
         &MOVEMENTS,
         &ORDER_WORDS,
         &ORDER_MARKS,

@@ -69,7 +69,7 @@ table! {
         id TEXT = id,
         order_id TEXT = id.order(),
         payment_id TEXT = refund.payment,
-        /// `created`, `sending`, `pending`, `succeeded`, `failed` or `unknown`
+        /// `created`, `sending`, `pending`, `succeeded`, `failed`, `canceled` or `unknown`
         status TEXT = json(&refund.state),
         /// As in the API, such as `requested` or `order_canceled`
         cause TEXT = json(&refund.cause),
