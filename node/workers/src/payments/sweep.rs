@@ -3,6 +3,7 @@
 //! A sweep collects hints, reads their payments again, and records what is new. Its cost follows recent changes and open
 //! payments, not the number of orders. It stores no position: the node that takes over reads further back.
 
+use std::collections::HashSet;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -234,10 +235,8 @@ impl Sweep {
     ) -> Result<Option<CallError>, WorkerError> {
         hints.truncate(MAX_SWEPT);
         let mut failure = None;
-        for (at, hint) in hints.iter().enumerate() {
-            if hints[..at].contains(hint) {
-                continue;
-            }
+        let mut seen = HashSet::new();
+        for hint in hints.iter().filter(|hint| seen.insert(*hint)) {
             failure = self.reread(client, hint.clone()).await?.or(failure);
             if matches!(failure, Some(CallError::RetryLater { .. })) {
                 break;

@@ -82,7 +82,7 @@ pub trait HostedPayments: Send + Sync + 'static {
 }
 
 /// Names a payment that may have changed at its provider.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Hint {
     /// Our id. An unknown one causes no call.
     Attempt(PaymentId),
