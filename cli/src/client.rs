@@ -210,8 +210,28 @@ impl Client {
         query: &impl Serialize,
         payload: Payload,
     ) -> Result<Answer, Failure> {
-        let query = pairs(query)?;
+        self.keyed(target, pairs(query)?, payload, HeaderMap::new()).await
+    }
+
+    /// Like [`Client::change`], if the resource still has the revision that the user has confirmed.
+    pub async fn change_confirmed(
+        &self,
+        target: &Target,
+        payload: Payload,
+        revision: u64,
+    ) -> Result<Answer, Failure> {
         let mut headers = HeaderMap::new();
+        headers.insert(IF_MATCH, header_value(&shopnode_api_types::etag(revision))?);
+        self.keyed(target, Vec::new(), payload, headers).await
+    }
+
+    async fn keyed(
+        &self,
+        target: &Target,
+        query: Vec<(String, String)>,
+        payload: Payload,
+        mut headers: HeaderMap,
+    ) -> Result<Answer, Failure> {
         let key = (!target.method.is_idempotent()).then(|| self.key.clone().unwrap_or_else(fresh_key));
         if let Some(key) = &key {
             let wrong = |_| Failure::Usage("--idempotency-key accepts only visible ASCII characters".into());

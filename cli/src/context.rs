@@ -62,7 +62,7 @@ impl Context {
     /// Warns of a doubt about the next change. At a terminal the user decides. A script is warned and goes
     /// on, because it was written before there was a question.
     pub async fn doubt(&self, doubt: &str, question: &str) -> Result<(), Failure> {
-        if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        if !can_ask() {
             self.output.say(&format!("warning: {doubt}"));
             return Ok(());
         }
@@ -81,4 +81,9 @@ impl Context {
         let again = if answer.replayed { " (by an earlier request with the same key)" } else { "" };
         self.output.say(&format!("{sentence}{again}"));
     }
+}
+
+/// Returns whether a person can answer a question.
+pub fn can_ask() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
 }

@@ -16,7 +16,7 @@ use shopnode_api_types::returns::{
 use shopnode_operations::{self as op, Operation, Target};
 
 use super::input::word;
-use super::order::{field_values, parse_field, parse_line};
+use super::order::{field_values, parse_field, parse_line, payout, withheld};
 use super::payment::amount;
 use crate::client::Payload;
 use crate::failure::Failure;
@@ -132,7 +132,7 @@ arguments! {
         --deduct "MONEY": Option<Money> [Requires("giving")] = amount::parse,
         /// Show the amounts without changing anything
         --dry_run: bool [Requires("giving")],
-        /// Do not ask or warn about a dispute or an unassigned refund
+        /// Do not ask or warn about a dispute or an unexplained refund
         --yes: bool,
         /// Text for the customer's email
         --message "TEXT": Option<String>,
@@ -201,12 +201,13 @@ fn preview(preview: &ReturnPreview) -> Vec<Table> {
     rows.extend(amounts([
         ("shipping", preview.shipping),
         ("deducted", preview.deduction),
-        ("refunded before", preview.refunded_before),
         ("no longer due", preview.credit),
         ("new order", preview.exchange_total),
         ("customer pays", preview.exchange_due),
     ]));
-    rows.push(("refund", Cell::money(preview.refund)));
+    let not_sent = [("refunded before", preview.covered), ("waits", preview.waiting)];
+    rows.extend(not_sent.into_iter().filter_map(|(name, amount)| Some((name, Cell::money(amount?)))));
+    rows.push(("refund", Cell::money(preview.sent.unwrap_or(Money::new(0, preview.items.currency)))));
     rows.extend(preview.warnings.iter().map(|warning| ("warning", Cell::text(&warning.detail))));
     vec![Table::details(rows)]
 }
@@ -297,15 +298,23 @@ impl Refund {
                 return context.output.answer(&answer?.body, preview);
             }
             // The step reports its own errors, and may be the repetition of one that has succeeded.
-            let shown = answer.and_then(|answer| output::read::<ReturnPreview>(&answer.body));
-            let warnings = shown.map(|shown| shown.warnings).unwrap_or_default();
-            if !warnings.is_empty() {
-                let risks = Vec::from_iter(warnings.into_iter().map(|warning| warning.detail)).join("; ");
-                let doubt = format!("{risks}. A refund may fail, or pay the customer twice");
-                context.doubt(&doubt, "Close the return anyway?").await?;
+            if let Ok(answer) = answer
+                && let Ok(shown) = output::read::<ReturnPreview>(&answer.body)
+                && !shown.warnings.is_empty()
+            {
+                let risks = shown.warnings.into_iter().map(|warning| warning.detail);
+                let doubt = Vec::from_iter(risks.chain(payout(&answer.body))).join("; ");
+                request.confirm(&doubt, "Close the return anyway?", shown.revision).await?;
             }
         }
-        request.finish().await
+        let answer = request.send().await?;
+        request.report(&answer)?;
+        if let Ok(done) = output::read::<ReturnView>(&answer.body)
+            && !context.output.is_json()
+        {
+            withheld(&done.warnings).iter().for_each(|sentence| context.output.say(sentence));
+        }
+        Ok(())
     }
 
     fn input(&self) -> Option<ReturnRefundInput> {

@@ -81,6 +81,7 @@ const ONE: Layout = details! {
     "goods": flag("seems_personalized", "may be personalized").optional() | omit(),
     "to cancel": list("to_cancel").item("{line}={quantity}").joined_by(" ") | omit(),
     "would refund": money("cancel_refund") | omit(),
+    "would wait": money("cancel_payout.waiting") | omit(),
     "return": each("return_ids"),
     "resolution": word("resolution") | omit(),
     "note": text("note") | omit(),

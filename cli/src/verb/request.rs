@@ -11,7 +11,7 @@ use super::argument::{self, Argument, Arguments};
 use super::call::{Body, Call, Condition, Kind, Message};
 use super::{layout, template};
 use crate::client::{Answer, Payload};
-use crate::context::Context;
+use crate::context::{Context, can_ask};
 use crate::failure::Failure;
 use crate::output::{self, clean};
 use crate::paging;
@@ -29,6 +29,8 @@ pub struct Request<'a> {
     pub payload: Option<Payload>,
     /// The revision that the resource must still have.
     pub revision: Option<u64>,
+    /// The revision of the order about which the user was asked.
+    confirmed: Option<u64>,
     pub call: Call,
     pub(super) arguments: Vec<&'static Argument>,
 }
@@ -47,6 +49,7 @@ impl<'a> Request<'a> {
             fields: json!({}),
             payload: None,
             revision: None,
+            confirmed: None,
             call,
             arguments: argument::flatten(arguments),
         };
@@ -87,10 +90,20 @@ impl<'a> Request<'a> {
             Kind::Change if self.call.has_if_match || self.revision.is_some() => {
                 client.change_if(target, self.body()?, self.revision).await
             }
-            Kind::Change => client.change(target, self.body()?).await,
+            Kind::Change => match self.confirmed {
+                Some(revision) => client.change_confirmed(target, self.body()?, revision).await,
+                None => client.change(target, self.body()?).await,
+            },
             _ => client.get(target, &self.fields).await,
         };
         answer.map_err(|failure| self.with_options(failure))
+    }
+
+    /// As [`Context::doubt`], about an order at this revision. If it changes while the user decides, the request is refused.
+    pub async fn confirm(&mut self, doubt: &str, question: &str, revision: u64) -> Result<(), Failure> {
+        // An older shop's preview has no revision.
+        self.confirmed = Some(revision).filter(|revision| *revision > 0 && can_ask());
+        self.context.doubt(doubt, question).await
     }
 
     /// Names the option beside each field of a refusal.

@@ -17,7 +17,7 @@ use storage::{Fault, View};
 
 use crate::names::{Place, resolve};
 use crate::orders::caller;
-use crate::payments::execute_refund;
+use crate::payments::{execute_refund, payouts};
 
 /// Records a declaration. For one without `order_id`, the result is the same whether or not an order matches.
 ///
@@ -60,7 +60,13 @@ pub fn view_of(view: &View<'_>, (id, found): Entry, now: Timestamp) -> Result<Wi
     let (order_id, proof) = found.order.unzip();
     let order = order_id.map(|id| order::queries::get(view, id)).transpose()?.flatten();
     let to_cancel = order.as_ref().map(|order| withdrawal::unshipped(&found, order)).unwrap_or_default();
-    let refund = |order: &order::Order| Money::new(order.refund_for_canceling(&to_cancel), order.currency);
+    let (cancel_refund, cancel_payout) = match order_id.zip(order.as_ref()) {
+        Some((id, order)) if !to_cancel.is_empty() => {
+            let payout = payouts::of_cancellation(view, (id, order), &order.payout_of_canceling(&to_cancel))?;
+            (Some(payout.sent.unwrap_or(Money::new(0, order.currency))), Some(payout))
+        }
+        _ => (None, None),
+    };
     Ok(WithdrawalView {
         id,
         declared_at: id.created_at(),
@@ -80,7 +86,8 @@ pub fn view_of(view: &View<'_>, (id, found): Entry, now: Timestamp) -> Result<Wi
         order_number: order.as_ref().map(|order| order.number),
         proof,
         seems_late: order.as_ref().is_some_and(|order| withdrawal::period_seems_over(order, id.created_at())),
-        cancel_refund: order.as_ref().filter(|_| !to_cancel.is_empty()).map(refund),
+        cancel_refund,
+        cancel_payout,
         to_cancel: WithdrawnLine::all(&to_cancel),
         return_ids: found.returns,
         resolution: found.resolved.as_ref().map(|resolved| resolved.resolution),

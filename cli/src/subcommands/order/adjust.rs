@@ -62,22 +62,25 @@ pub const WRITE_OFF: Verb = verb! {
         via adjust()
 };
 
-async fn adjust(request: Request<'_>) -> Result<(), Failure> {
+async fn adjust(mut request: Request<'_>) -> Result<(), Failure> {
+    let id = request.id().to_owned();
+    let target = op::PreviewOrderAdjustment.at([&id]);
     if request.is_given("dry_run") {
-        let answer = request.send_to(&op::PreviewOrderAdjustment.at([&request.id()])).await?;
+        let answer = request.send_to(&target).await?;
         return request.context.output.answer(&answer.body, preview);
     }
-    confirm_risks(&request, request.id(), "Adjust it anyway?").await?;
+    confirm_risks(&mut request, &id, Some(target), "Adjust it anyway?").await?;
     request.finish().await
 }
 
 fn preview(preview: &OrderAdjustmentPreview) -> Vec<Table> {
-    let refund = preview.refunds.iter().map(|refund| refund.amount.amount).sum();
+    let money = |amount: Option<Money>| Cell::money(amount.unwrap_or(Money::new(0, preview.amount.currency)));
     vec![Table::details([
         ("amount", Cell::money(preview.amount)),
         ("no longer due", Cell::money(preview.credit)),
-        ("refunded before", Cell::money(preview.refunded_before)),
-        ("refund", Cell::money(Money::new(refund, preview.amount.currency))),
+        ("refunded before", money(preview.covered)),
+        ("waits", money(preview.waiting)),
+        ("refund", money(preview.sent)),
     ])]
 }
 

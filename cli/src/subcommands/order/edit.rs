@@ -37,12 +37,14 @@ async fn edit(
 ) -> Result<(), Failure> {
     add.iter_mut().for_each(|line| line.fields = field_values(&fields));
     request.set(&["add"], json!(add));
+    let id = request.id().to_owned();
+    let target = op::PreviewOrderEdit.at([&id]);
     if request.is_given("dry_run") {
-        let answer = request.send_to(&op::PreviewOrderEdit.at([&request.id()])).await?;
+        let answer = request.send_to(&target).await?;
         request.context.output.say("the shipping charge stays the same");
         return request.context.output.answer(&answer.body, preview);
     }
-    confirm_risks(&request, request.id(), "Edit it anyway?").await?;
+    confirm_risks(&mut request, &id, Some(target), "Edit it anyway?").await?;
     request.finish().await
 }
 
@@ -77,7 +79,10 @@ fn preview(preview: &EditPreview) -> Vec<Table> {
         ("left to pay", preview.due),
         ("refund", preview.refund),
     ];
-    vec![lines, Table::details(sums.map(|(name, amount)| (name, Cell::money(amount))))]
+    let withheld = [("refunded before", preview.covered), ("waits", preview.waiting)];
+    let withheld = withheld.into_iter().filter_map(|(name, amount)| Some((name, amount?)));
+    let rows = sums.into_iter().chain(withheld).map(|(name, amount)| (name, Cell::money(amount)));
+    vec![lines, Table::details(Vec::from_iter(rows))]
 }
 
 fn parse_item(text: &str) -> Result<LineInput, String> {

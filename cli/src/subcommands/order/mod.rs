@@ -18,17 +18,16 @@ pub use self::fields::{field_values, parse_field};
 pub use self::filters::{ORDER_FILTERS, resolve_totals};
 pub use self::ship::{confirm_shipping, parse_line};
 pub use self::view::address_line;
-pub use self::warnings::{CONFIRM, confirm_risks};
+pub use self::warnings::{CONFIRM, confirm_risks, payout};
 
 use std::fmt::Display;
 
 use shop::ids::{CustomerId, OrderId};
 use shop::money::Money;
 use shop::order::{CancelReason, Status};
-use shop::payment::RefundOrigin;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{FulfilmentLineInput, OrderView};
-use shopnode_api_types::payment::{AttemptView, RefundView};
+use shopnode_api_types::payment::{AttemptView, RefundView, WarningView};
 use shopnode_operations::{self as op, Operation};
 
 use super::input::word;
@@ -164,8 +163,9 @@ async fn get(request: Request<'_>) -> Result<(), Failure> {
     Ok(())
 }
 
-async fn cancel(request: Request<'_>) -> Result<(), Failure> {
-    confirm_risks(&request, request.id(), "Cancel it anyway?").await?;
+async fn cancel(mut request: Request<'_>) -> Result<(), Failure> {
+    let id = request.id().to_owned();
+    confirm_risks(&mut request, &id, None, "Cancel it anyway?").await?;
     let is_whole = !request.is_given("rest") && !request.is_given("lines");
     request.context.report_change(&request.send().await?, &|response| {
         let order: OrderView = output::decode(response)?;
@@ -233,9 +233,7 @@ fn canceled(order: &OrderView) -> String {
 
 fn partly_canceled(order: &OrderView) -> String {
     // The refunds of this cancellation were created by the same command that updated the order.
-    let is_new = |refund: &&RefundView| {
-        refund.created_at == order.updated_at && refund.origin != RefundOrigin::Assigned
-    };
+    let is_new = |refund: &&RefundView| refund.created_at == order.updated_at;
     let amount = order.refunds.iter().filter(is_new).map(|refund| refund.amount.amount).sum();
     let money = if amount == 0 {
         "nothing is refunded".to_owned()
@@ -252,15 +250,17 @@ fn partly_canceled(order: &OrderView) -> String {
     with_open_refunds(sentence, order)
 }
 
-fn with_open_refunds(mut sentence: String, order: &OrderView) -> String {
-    for refund in &order.refunds {
-        if refund.origin == RefundOrigin::Assigned && refund.created_at == order.updated_at {
-            let amount =
-                if refund.amount.amount > 0 { format_money(refund.amount) } else { "money".to_owned() };
-            sentence += &format!("; {amount} had been refunded before, and is not sent again");
-        }
-    }
-    [vec![sentence], open_refunds(order)].concat().join("\n")
+fn with_open_refunds(sentence: String, order: &OrderView) -> String {
+    [vec![sentence], open_refunds(order), withheld(&order.warnings)].concat().join("\n")
+}
+
+/// Returns the sentences about money that was not sent.
+pub fn withheld(warnings: &[WarningView]) -> Vec<String> {
+    let of_code = |code| warnings.iter().filter(move |it| it.code == code).map(|it| it.detail.clone());
+    [WarningView::NOTHING_SENT, WarningView::WAITING, WarningView::UNEXPLAINED]
+        .into_iter()
+        .flat_map(of_code)
+        .collect()
 }
 
 /// Returns what staff have to do about each refund: send it, or repeat a failed one that no later one covers.

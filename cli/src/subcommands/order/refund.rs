@@ -41,24 +41,26 @@ pub const REFUND: Verb = verb! {
         via refund()
 };
 
-async fn refund(request: Request<'_>) -> Result<(), Failure> {
+async fn refund(mut request: Request<'_>) -> Result<(), Failure> {
+    let id = request.id().to_owned();
+    let target = op::PreviewOrderRefund.at([&id]);
     if request.is_given("dry_run") {
-        let answer = request.send_to(&op::PreviewOrderRefund.at([&request.id()])).await?;
+        let answer = request.send_to(&target).await?;
         return request.context.output.answer(&answer.body, preview);
     }
-    confirm_risks(&request, request.id(), "Refund it anyway?").await?;
+    confirm_risks(&mut request, &id, Some(target), "Refund it anyway?").await?;
     request.finish().await
 }
 
 fn preview(preview: &RefundPreview) -> Vec<Table> {
-    let sent: i64 = preview.refunds.iter().map(|refund| refund.amount.amount).sum();
-    let money = |minor| Cell::money(Money::new(minor, preview.amount.currency));
+    let money = |amount: Option<Money>| Cell::money(amount.unwrap_or(Money::new(0, preview.amount.currency)));
     vec![Table::details([
         ("items", Cell::money(preview.items)),
         ("shipping", Cell::money(preview.shipping)),
         ("adjustment", Cell::money(preview.adjustment)),
-        ("refunded before", money(preview.amount.amount - sent)),
-        ("refund", money(sent)),
+        ("refunded before", money(preview.covered)),
+        ("waits", money(preview.waiting)),
+        ("refund", money(preview.sent)),
         ("cancels the order", Cell::text(if preview.cancels_order { "yes" } else { "no" })),
     ])]
 }

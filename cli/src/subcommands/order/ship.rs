@@ -3,6 +3,7 @@
 use serde_json::Value;
 use shop::payment::Warning;
 use shopnode_api_types::order::FulfilmentLineInput;
+use shopnode_api_types::payment::WarningView;
 use shopnode_operations::{self as op, Operation};
 
 use super::{ORDER, is_fully_refunded, view, warnings};
@@ -55,7 +56,8 @@ pub async fn confirm_shipping(
 /// Returns why the shop might not get or keep the money for an order.
 async fn shipping_doubts(context: &Context, id: &str, buys_label: bool) -> Vec<String> {
     let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await else { return Vec::new() };
-    let mut doubts = warnings::sentences(&order.body, |warning| warning.code != Warning::REFUNDED);
+    let others = [Warning::REFUNDED, WarningView::UNEXPLAINED, WarningView::WAITING];
+    let mut doubts = warnings::sentences(&order.body, |warning| !others.contains(&warning.code.as_str()));
     let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
     doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
     if buys_label && output::read::<Value>(&order.body).is_ok_and(|order| order["is_test"] == true) {

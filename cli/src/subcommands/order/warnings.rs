@@ -3,10 +3,10 @@
 use serde::Deserialize;
 use shop::Money;
 use shop::order::Status;
-use shop::payment::Warning;
+use shop::payment::{Provider, Warning};
 use shopnode_api_types::order::OrderView;
-use shopnode_api_types::payment::{RefundView, WarningView};
-use shopnode_operations::{self as op, Operation};
+use shopnode_api_types::payment::{PayoutView, WarningView};
+use shopnode_operations::{self as op, Operation, Target};
 
 use crate::context::Context;
 use crate::failure::Failure;
@@ -16,7 +16,7 @@ use crate::verb::{Arguments, Request};
 
 /// The flag of verbs that refund.
 pub const CONFIRM: Arguments = arguments! {
-    /// Do not ask or warn about a dispute or an unassigned refund
+    /// Do not ask or warn about a dispute or an unexplained refund
     --yes: bool,
 };
 
@@ -27,7 +27,7 @@ struct Warned {
     #[serde(default)]
     warnings: Vec<WarningView>,
     #[serde(default)]
-    refunds: Vec<RefundView>,
+    revision: u64,
 }
 
 /// Returns the sentences of the order's warnings that `counts` selects. An order that cannot be read has none, because
@@ -61,25 +61,48 @@ pub async fn confirm_excess(context: &Context, id: &str, amount: Money) -> Resul
     context.doubt(&format!("order {} asks for {due}, not {amount}", order.number), "Record it anyway?").await
 }
 
-/// Asks at a terminal, and warns a script, if the order is disputed or has an unassigned refund.
-pub async fn confirm_risks(request: &Request<'_>, id: &str, question: &str) -> Result<(), Failure> {
-    let context = request.context;
+/// Asks at a terminal, and warns a script, if the order is disputed or has an unexplained refund. `preview` is the operation that
+/// says where the money would go.
+pub async fn confirm_risks(
+    request: &mut Request<'_>,
+    id: &str,
+    preview: Option<Target>,
+    question: &str,
+) -> Result<(), Failure> {
     if request.is_given("yes") {
         return Ok(());
     }
-    let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await else { return Ok(()) };
-    let mut risks = sentences(&order.body, |warning| warning.code == Warning::DISPUTED);
-    let mut advice = "";
-    if let Ok(Warned { number, refunds, .. }) = output::read(&order.body) {
-        if refunds.iter().any(|refund| refund.unassigned) {
-            advice = ". `shopctl payment classify-refund` records what such a refund was for";
-        }
-        let unassigned = refunds.iter().filter_map(RefundView::unassigned_warning);
-        risks.extend(unassigned.map(|warning| format!("order {number}: {}", warning.detail)));
-    }
-    if risks.is_empty() {
+    let Ok(order) = request.context.client.get(&op::GetOrder.at([&id]), &()).await else { return Ok(()) };
+    let is_risk = |warning: &WarningView| {
+        [Warning::DISPUTED, WarningView::UNEXPLAINED].contains(&warning.code.as_str())
+    };
+    let mut doubts = sentences(&order.body, is_risk);
+    if doubts.is_empty() {
         return Ok(());
     }
-    let doubt = format!("{}. A refund may fail, or pay the customer twice{advice}", risks.join("; "));
-    context.doubt(&doubt, question).await
+    // The request reports its own errors, and may be the repetition of one that has succeeded.
+    if let Some(preview) = preview
+        && let Ok(answer) = request.send_to(&preview).await
+    {
+        doubts.extend(payout(&answer.body));
+    }
+    let revision = output::read::<Warned>(&order.body).map_or(0, |order| order.revision);
+    request.confirm(&doubts.join("; "), question, revision).await
+}
+
+/// Says where the money of a preview would go.
+pub fn payout(preview: &str) -> Vec<String> {
+    let Ok(payout) = output::read::<PayoutView>(preview) else { return Vec::new() };
+    let refunds = payout.refunds.iter().map(|refund| {
+        let amount = format_money(refund.amount);
+        match refund.provider {
+            Provider::Manual => format!("you would send {amount} yourself"),
+            Provider::GiftCard => format!("{amount} would go back to the gift card"),
+            _ => format!("{amount} would go back"),
+        }
+    });
+    let nothing = payout.refunds.is_empty().then(|| "nothing would go back now".to_owned());
+    let waiting = payout.waiting.map(|amount| format!("{} would wait", format_money(amount)));
+    let covered = payout.covered.map(|amount| format!("{} has gone back already", format_money(amount)));
+    refunds.chain(nothing).chain(waiting).chain(covered).collect()
 }

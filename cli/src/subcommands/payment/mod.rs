@@ -4,18 +4,19 @@ pub mod amount;
 mod pay_later;
 pub mod view;
 
+use serde::Deserialize;
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::money::Money;
 use shop::order::{FulfilmentStatus, Status};
 use shop::payment::{RefundClass, State};
 use shopnode_api_types::Reference;
-use shopnode_api_types::payment::RefundView;
-use shopnode_operations as op;
+use shopnode_api_types::payment::{RefundView, WarningView};
+use shopnode_operations::{self as op, Operation};
 
 use self::view::{ATTEMPTS, REFUNDS};
 use super::doctor::causes;
 use super::input::word;
-use super::order::{CONFIRM, ORDER, confirm_risks, is_fully_refunded, read_order};
+use super::order::{CONFIRM, ORDER, confirm_risks, is_fully_refunded, read_order, withheld};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
@@ -88,7 +89,8 @@ pub const NOUN: Verb = noun! {
     /// Say what a refund in the provider's dashboard was for
     "classify-refund"(
         ..REFUND,
-        /// `items` deducts it from the next return, cancellation or price reduction; `goodwill` does not
+        /// `items` counts it toward the returns, cancellations and price reductions that are or will be entered;
+        /// `goodwill` comes on top, and sends the money that waits
         class: RefundClass = word => "class",
     ) => change(op::ClassifyRefund).says("refund of {amount} is for {$class}").shows(&[REFUNDS]);
     /// List the orders whose manual payment is overdue, oldest first
@@ -107,13 +109,26 @@ async fn list_unmatched(request: Request<'_>) -> Result<(), Failure> {
     Ok(())
 }
 
-async fn refund(request: Request<'_>) -> Result<(), Failure> {
+/// What both responses to a refund have.
+#[derive(Deserialize)]
+struct Refunded {
+    #[serde(default)]
+    warnings: Vec<WarningView>,
+}
+
+async fn refund(mut request: Request<'_>) -> Result<(), Failure> {
     let order = match argument::one::<Reference<PaymentId>>(request.matches, "id")? {
         Reference::Id(payment) => payment.order().to_string(),
         Reference::Name(number) => number,
     };
-    confirm_risks(&request, &order, "Refund it anyway?").await?;
+    // Without an amount, the order's preview would include its other payments.
+    let preview = request.is_given("amount").then(|| op::PreviewOrderRefund.at([&order]));
+    confirm_risks(&mut request, &order, preview, "Refund it anyway?").await?;
     let answer = request.send().await?;
+    let warnings = output::read::<Refunded>(&answer.body).map(|it| it.warnings).unwrap_or_default();
+    if warnings.iter().any(|warning| warning.code == WarningView::NOTHING_SENT) {
+        return request.context.ended(&answer, &withheld(&warnings).join("\n"));
+    }
     request.report(&answer)?;
     if let Ok(refund) = output::read::<RefundView>(&answer.body) {
         say_what_is_held(request.context, refund.order_id).await;
@@ -123,7 +138,7 @@ async fn refund(request: Request<'_>) -> Result<(), Failure> {
 
 fn refunded(refund: &RefundView) -> String {
     let state = || format!("refund of {} is {}", format_money(refund.amount), word_of(&refund.status));
-    to_send(refund).unwrap_or_else(state)
+    [vec![to_send(refund).unwrap_or_else(state)], withheld(&refund.warnings)].concat().join("\n")
 }
 
 /// Returns what staff have to do about the refund of a manual payment.

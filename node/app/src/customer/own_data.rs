@@ -5,11 +5,14 @@ use shop::order::{Order, Recipient};
 use shop::user::is_same_email;
 use shop::{Private, Timestamp};
 use shopnode_api_types::order::{DraftView, OrderView};
+use shopnode_api_types::payment::WarningView;
 use shopnode_api_types::withdrawal::WithdrawalView;
 use storage::{Fault, View};
 
 pub(super) fn order(id: OrderId, order: &Order) -> OrderView {
-    let mut view = OrderView::for_staff(id, order);
+    // The balance and its warnings are questions for staff.
+    let mut view =
+        OrderView { balance: None, warnings: WarningView::all(id, order), ..OrderView::for_staff(id, order) };
     view.lines.iter_mut().filter_map(|line| line.recipient.as_mut()).for_each(hide);
     view
 }
@@ -57,6 +60,7 @@ pub(super) fn without_order(view: WithdrawalView) -> WithdrawalView {
         seems_personalized: false,
         to_cancel: Vec::new(),
         cancel_refund: None,
+        cancel_payout: None,
         return_ids: Vec::new(),
         ..view
     }

@@ -2,7 +2,7 @@
 
 use shop::ids::OrderId;
 use shop::order::{AdjustOrder, queries};
-use shop::payment::{LimitedCommand, final_refunds};
+use shop::payment::LimitedCommand;
 use shop::{Code, detail};
 use shopnode_api_types::order::{OrderAdjustmentInput, OrderAdjustmentPreview};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
@@ -11,6 +11,7 @@ use shopnode_integrations::tax::Purpose;
 use super::order_not_found;
 use crate::payments::execute_refund;
 use crate::payments::look_up::{Way, before_preview};
+use crate::payments::payouts::Planned;
 use crate::pricing::tax_services::check_vat_id;
 
 /// Adjusts an order. The outcome has the order.
@@ -41,9 +42,10 @@ pub async fn preview_adjustment(
     let active_version = call.app.health.active_version();
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
-        let mut plan = command.plan(view, &order, active_version)?;
-        plan.refunds = final_refunds(view, (id, &order), &plan.refunds, 0, active_version)?;
-        Ok(OrderAdjustmentPreview::of(&order, &plan))
+        let plan = command.plan(view, &order, active_version)?;
+        let withheld = plan.refunded_before;
+        let planned = Planned { refunds: &plan.refunds, withheld, waiting: plan.waiting, exchanged: 0 };
+        Ok(OrderAdjustmentPreview::of(&order, &plan, planned.follow(view, (id, &order), active_version)?))
     })
     .await
 }

@@ -11,6 +11,7 @@ use storage::{Fault, View};
 use super::order_not_found;
 use crate::payments::execute_refund;
 use crate::payments::look_up::{Way, before_preview};
+use crate::payments::payouts::Planned;
 
 /// Edits an order, and refunds the difference or asks the customer for it. The outcome has the order.
 ///
@@ -43,11 +44,10 @@ pub async fn preview_edit(
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
         let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
-        let mut plan =
-            with_known_skus(view, command)?.plan(view, &*app.rules.get(view)?, occasion, &order)?;
-        plan.refunds =
-            shop::payment::final_refunds(view, (id, &order), &plan.refunds, 0, occasion.active_version)?;
-        Ok(EditPreview::of(&order, &plan))
+        let plan = with_known_skus(view, command)?.plan(view, &*app.rules.get(view)?, occasion, &order)?;
+        let withheld = plan.order.withheld_since(&order);
+        let planned = Planned { refunds: &plan.refunds, withheld, waiting: plan.waiting, exchanged: 0 };
+        Ok(EditPreview::of(&order, &plan, planned.follow(view, (id, &order), occasion.active_version)?))
     })
     .await
 }

@@ -4,6 +4,7 @@ pub mod gift_cards;
 pub mod hints;
 pub(crate) mod look_up;
 pub mod online;
+pub mod payouts;
 pub mod receivables;
 pub mod returning;
 pub mod webhooks;
@@ -17,6 +18,7 @@ use shopnode_api_types::payment::{CaptureInput, OrderRefundInput, RefundInput, R
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, recent_staff};
 
 use self::look_up::Way;
+use self::payouts::Planned;
 use crate::orders::order_not_found;
 
 pub fn payment_not_found() -> Problem {
@@ -89,9 +91,10 @@ pub async fn preview_refund(
     let active_version = call.app.health.active_version();
     call.read_records(|view| {
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
-        let mut plan = command.plan(&order, active_version)?;
-        plan.refunds = shop::payment::final_refunds(view, (id, &order), &plan.refunds, 0, active_version)?;
-        Ok(RefundPreview::of(&order, &plan))
+        let plan = command.plan(&order, active_version)?;
+        let withheld = plan.total - payouts::sum(&plan.refunds);
+        let planned = Planned { refunds: &plan.refunds, withheld, waiting: plan.waiting, exchanged: 0 };
+        Ok(RefundPreview::of(&order, &plan, planned.follow(view, (id, &order), active_version)?))
     })
     .await
 }

@@ -2,11 +2,11 @@
 
 use shop::ids::{OrderId, ReturnId};
 use shop::order::{Order, PlaceOrder, Settlement, queries as orders};
-use shop::payment::{LimitedCommand, Warning, final_refunds};
+use shop::payment::{LimitedCommand, Warning};
 use shop::returns::{CloseReturn, CreateReturn, Exchange, Handling, Plan, ReceiveReturn};
 use shop::user::Scope;
-use shop::{Code, Halt, Money};
-use shopnode_api_types::payment::RefundView;
+use shop::{Code, Halt, Money, Outcome};
+use shopnode_api_types::payment::WarningView;
 use shopnode_api_types::returns::{
     CloseReturnInput, CreateReturnInput, ReceiptInput, ReceiveReturnInput, ReceivedLineInput, RefundTarget,
     ReturnPreview, ReturnRefundInput, ReturnView, read_message, read_return_lines,
@@ -19,6 +19,7 @@ use crate::orders::order_not_found;
 use crate::payments::execute_within_limit;
 use crate::payments::gift_cards::card_for_refund;
 use crate::payments::look_up::{Way, before_giving_back, before_preview};
+use crate::payments::payouts::Planned;
 use crate::pricing::quotes::{quote, quote_order};
 use crate::pricing::tax_services::apply_tax_services;
 
@@ -170,14 +171,18 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
         let active_version = call.app.health.active_version();
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
         let plan = prepared.plan(call, &order, total)?;
-        let refunds = final_refunds(view, (id, &order), &plan.refunds, plan.exchanged, active_version)?;
-        let mut preview = ReturnPreview::of(&order, &plan, &refunds, &Warning::disputes(view, id)?);
-        if preview.amount.amount > 0 {
-            preview
-                .warnings
-                .extend(RefundView::all(id, &order).iter().filter_map(RefundView::unassigned_warning));
+        let planned = Planned {
+            refunds: &plan.refunds,
+            withheld: plan.refunded_before,
+            waiting: plan.waiting,
+            exchanged: plan.exchanged,
+        };
+        let payout = planned.follow(view, (id, &order), active_version)?;
+        let mut warnings = Vec::from_iter(Warning::disputes(view, id)?.iter().map(WarningView::of));
+        if plan.items.total + plan.shipping > 0 {
+            warnings.extend(WarningView::unexplained(id, &order));
         }
-        Ok(preview)
+        Ok(ReturnPreview::of(&order, &plan, payout, warnings))
     })
     .await
 }
@@ -219,5 +224,9 @@ pub async fn handle_return(
         refund.gift_card = Some(card_for_refund(call, &order, amount, fingerprint).await?);
     }
     let done = execute_within_limit(call, LimitedCommand::Return(Box::new(handling)), fingerprint).await?;
-    with_return(call, done).await
+    let (done, mut view) = with_return(call, done).await?;
+    if let Outcome::Return(shop::returns::Outcome::Return(id, order)) = &done.outcome {
+        view.warnings = WarningView::of_balance(id.order(), order);
+    }
+    Ok((done, view))
 }

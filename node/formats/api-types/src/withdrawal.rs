@@ -7,6 +7,7 @@ use shop::withdrawal::{Declaration, Proof, Resolution, ResolveWithdrawal};
 use shop::{Money, Private, Rejection, Timestamp, detail};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::payment::PayoutView;
 use crate::user::read_email;
 use crate::{Checks, Cursor, Limit, Reference};
 
@@ -127,6 +128,9 @@ pub struct WithdrawalView {
     pub to_cancel: Vec<WithdrawnLine>,
     /// What canceling these units would refund.
     pub cancel_refund: Option<Money>,
+    /// Where that refund would go, and what would be withheld. Omitted if there are no such units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_payout: Option<PayoutView>,
     /// The returns of the units that had shipped.
     pub return_ids: Vec<ReturnId>,
     pub resolution: Option<Resolution>,

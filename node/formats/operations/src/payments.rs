@@ -6,6 +6,7 @@ use shopnode_api_types::order::{MarkPaidInput, OrderView};
 use shopnode_api_types::payment::{
     AttemptView, CaptureInput, ClassifyRefundInput, OnlineMethodView, OnlineMethodsQuery, OrderRefundInput,
     OverdueView, PaymentsQuery, Received, RefundInput, RefundView, ReversalInput, UnmatchedView,
+    WithheldRefundView,
 };
 use shopnode_api_types::{Empty, PageQuery};
 
@@ -43,12 +44,16 @@ operations! {
         (Named<PaymentId>, MaybeJson<Empty>) -> 202 "The void is in progress": AttemptView;
 
     /// Refunds all or part of a captured payment.
+    ///
+    /// If a refund at the payment provider covers the amount, the response is that refund, with the warning `nothing_sent`.
     RefundPayment: POST "/admin/v1/payments/{id}/refunds", Policy::only(PaymentsWrite).key_required(),
-        (Named<PaymentId>, MaybeJson<RefundInput>) -> 201 "The refund": RefundView;
+        (Named<PaymentId>, MaybeJson<RefundInput>) -> 201 "The refund": RefundView,
+        202 "A dispute covers the amount, so nothing was sent": WithheldRefundView;
 
     /// Refunds units, shipping or an amount across all payments of an order.
     ///
-    /// Any amount that the other payments cannot cover is refunded to gift cards.
+    /// Any amount that the other payments cannot cover is refunded to gift cards. If a refund at the payment provider or a
+    /// dispute covers all of it, the order has the warning `nothing_sent`.
     RefundOrder: POST "/admin/v1/orders/{id}/refunds", Policy::only(PaymentsWrite).key_required(),
         (Named<OrderId>, MaybeJson<OrderRefundInput>) -> 200 "The order with its refunds": OrderView;
 
@@ -64,7 +69,7 @@ operations! {
 
     /// Records what a refund at the payment provider was for.
     ///
-    /// Until then, it counts only toward items of exactly its value.
+    /// Until then, the shop gives back only what it owes either way. `goodwill` sends the money that has waited.
     ClassifyRefund: POST "/admin/v1/refunds/{id}/classify", Policy::only(PaymentsWrite).key_required(),
         (Named<RefundId>, Json<ClassifyRefundInput>) -> 200 "The refund": RefundView;
 

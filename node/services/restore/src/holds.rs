@@ -15,6 +15,7 @@ use super::later::Later;
 use super::report::Section;
 
 pub const WITHDRAWAL: &str = "a withdrawal";
+pub const REFUND: &str = "a refund";
 const SHIPMENT: &str = "a shipment";
 
 impl Later {
@@ -125,7 +126,7 @@ fn lost_changes(first: &Order, last: &Order) -> Vec<&'static str> {
         (SHIPMENT, shipped_goods(last) > shipped_goods(first) + claimed),
         ("an edit", last.edits.len() > first.edits.len()),
         ("a correction of the address or the fields", is_corrected),
-        ("a refund", last.refunding() > first.refunding()),
+        (REFUND, last.refunding() > first.refunding()),
         ("a manual or gift card payment", paid_without_provider(last) > paid_without_provider(first)),
         ("the reversal of a payment", paid_without_provider(last) < paid_without_provider(first)),
     ];

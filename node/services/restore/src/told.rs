@@ -10,7 +10,7 @@ use shop::{
 use storage::{Fault, Read, Span, View};
 
 use super::access::Lineage;
-use super::holds::WITHDRAWAL;
+use super::holds::{REFUND, WITHDRAWAL};
 use super::later::Later;
 use super::report::{Section, in_words};
 
@@ -52,6 +52,11 @@ impl Later {
                     dispute.order_id,
                     format!("{}, {state} at {at}", dispute.amount),
                 );
+            }
+            // It has sent no money, so the order's refunds do not show it.
+            Event::Payment(payment::Event::RefundWithheld { order_id, .. }) => {
+                self.orders.insert(*order_id);
+                self.lost_changes.entry(*order_id).or_default().insert(REFUND);
             }
             Event::Payment(event) => self.orders.extend(event.order()),
             Event::Invoice(invoice::Event::Issued(invoice::Issued {

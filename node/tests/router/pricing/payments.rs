@@ -307,9 +307,9 @@ async fn a_dashboard_refund_reaches_the_order_and_may_be_pending_for_weeks() {
     let order_id: shop::ids::OrderId = id(&order).parse().unwrap();
     let stored = shop.harness.app.read_now(|view| Ok(shop::order::queries::get(view, order_id)?));
     let mut stored = stored.unwrap().value.unwrap();
-    let refunds = shopnode_api_types::payment::RefundView::all(order_id, &stored);
-    assert_eq!(refunds[0].unassigned_warning().unwrap().code, "refund_not_assigned");
-    assert_eq!(shop.reread(&order).await["refunds"][0]["unassigned"], true);
+    let found = shop.reread(&order).await;
+    assert_eq!(found["warnings"][0]["code"], "refund_not_assigned");
+    assert_eq!(found["refunds"][0]["unassigned"], true);
     stored.refunds[0].sent.as_mut().unwrap().tries = 20;
     let alarm = |version: u32, hours: u64| {
         let now = stored.refunds[0].created_at.plus_millis(hours * 3_600_000);

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 use super::note::MAX_NOTE_BYTES;
 use crate::Checks;
-use crate::payment::{PlannedRefund, minor};
+use crate::payment::{PayoutView, PlannedRefund, minor};
 use crate::user::read_vat_id;
 
 /// The body of `POST /admin/v1/orders/{id}/adjustments`.
@@ -137,22 +137,34 @@ pub struct OrderAdjustmentPreview {
     pub amount: Money,
     /// The part that lowers what is due.
     pub credit: Money,
-    /// The part that an earlier refund has returned already.
+    /// The part that an earlier refund or a dispute has returned already, or may have.
     pub refunded_before: Money,
     /// The refunds for the rest.
     pub refunds: Vec<PlannedRefund>,
+    /// The sum of `refunds`. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<Money>,
+    /// What goes back only if a refund at the provider was goodwill, or if a dispute is won. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Money>,
+    /// What does not go back, because an earlier refund or a lost dispute has returned it. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub covered: Option<Money>,
     /// The order's revision, for `if_revision`.
     pub revision: u64,
 }
 
 impl OrderAdjustmentPreview {
-    pub fn of(order: &Order, plan: &AdjustmentPlan) -> Self {
+    pub fn of(order: &Order, plan: &AdjustmentPlan, payout: PayoutView) -> Self {
         let money = |amount| Money::new(amount, order.currency);
         Self {
             amount: money(plan.amount),
             credit: money(plan.credit),
             refunded_before: money(plan.refunded_before),
-            refunds: PlannedRefund::all(&plan.refunds, order.currency),
+            refunds: payout.refunds,
+            sent: payout.sent,
+            waiting: payout.waiting,
+            covered: payout.covered,
             revision: order.revision,
         }
     }

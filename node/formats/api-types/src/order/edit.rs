@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use super::LineInput;
 use super::fulfil::{FulfilmentLineInput, check_units, positions};
 use crate::Checks;
-use crate::payment::PlannedRefund;
+use crate::payment::{PayoutView, PlannedRefund};
 
 /// The body of `POST /admin/v1/orders/{id}/edits`. To swap an item, remove it and add the other.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -69,6 +69,12 @@ pub struct EditPreview {
     /// The sum of `refunds`.
     pub refund: Money,
     pub refunds: Vec<PlannedRefund>,
+    /// What goes back only if a refund at the provider was goodwill, or if a dispute is won. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Money>,
+    /// What does not go back, because an earlier refund or a lost dispute has returned it. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub covered: Option<Money>,
     /// The order's current revision.
     pub revision: u64,
 }
@@ -86,7 +92,7 @@ pub struct EditedUnits {
 }
 
 impl EditPreview {
-    pub fn of(before: &Order, plan: &EditPlan) -> Self {
+    pub fn of(before: &Order, plan: &EditPlan, payout: PayoutView) -> Self {
         let after = &plan.order;
         let money = |amount| Money::new(amount, before.currency);
         let units = |line: &Line, quantity, discount: i64, total| EditedUnits {
@@ -115,8 +121,10 @@ impl EditPreview {
             tax: money(after.totals.tax),
             due: money(after.due().max(0)),
             asks_for_payment: after.awaits_further_payment(),
-            refund: money(plan.refunds.iter().map(|(_, amount)| amount).sum()),
-            refunds: PlannedRefund::all(&plan.refunds, before.currency),
+            refund: payout.sent.unwrap_or(money(0)),
+            refunds: payout.refunds,
+            waiting: payout.waiting,
+            covered: payout.covered,
             revision: before.revision,
         }
     }

@@ -14,7 +14,7 @@ use shop::user::{Address, BuyerDetails, InternalDetails};
 use utoipa::ToSchema;
 
 use super::OrderAdjustmentView;
-use crate::payment::{AttemptView, RefundView, WarningView};
+use crate::payment::{AttemptView, BalanceView, RefundView, WarningView};
 use crate::user::AddressWarning;
 
 /// An order. `email`, `phone`, `details` and the addresses are empty after an erasure, and in responses to
@@ -75,6 +75,9 @@ pub struct OrderView {
     /// What is left to pay after an edit has raised the total of a paid order. Omitted otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub balance_due: Option<Money>,
+    /// The money that is not settled. Returned only to staff. Omitted if all its amounts are 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance: Option<BalanceView>,
     /// The price breakdown. Omitted if the total is the sum of base prices.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub pricing: Option<Box<Breakdown>>,
@@ -150,8 +153,15 @@ impl OrderView {
             adjustments: OrderAdjustmentView::all(order).collect(),
             written_off: Some(Money::new(order.bad_debt(), order.currency)).filter(|debt| debt.amount > 0),
             labels: crate::label::LabelView::all(id, order),
-            ..Self::of(id, order)
+            ..Self::with_balance(id, order)
         }
+    }
+
+    /// Makes the view for staff who have changed the order.
+    pub fn with_balance(id: OrderId, order: &Order) -> Self {
+        let mut view = Self { balance: BalanceView::of(order), ..Self::of(id, order) };
+        view.warnings.extend(WarningView::of_balance(id, order));
+        view
     }
 
     /// Makes the view that the order's customer may see, without a token.
@@ -191,6 +201,7 @@ impl OrderView {
             withdrawal_waived_at: order.withdrawal_waived_at,
             location_evidence: order.location_evidence.clone(),
             balance_due: order.balance_due(),
+            balance: None,
             pricing: order.pricing.clone(),
             phone: personal.and_then(|personal| personal.phone.clone()).map(Private),
             details: Private(personal.map(|personal| personal.details.clone()).unwrap_or_default()),

@@ -1,5 +1,6 @@
 //! Payments and refunds in the HTTP API.
 
+mod balance;
 mod bank_account;
 mod corrections;
 pub mod gift_card;
@@ -11,6 +12,7 @@ mod overdue;
 mod preview;
 mod view;
 
+pub use balance::{BalanceView, WithheldRefundView};
 pub use corrections::{ClassifyRefundInput, ReversalInput};
 pub(crate) use input::minor;
 pub use input::*;

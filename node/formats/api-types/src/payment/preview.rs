@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use shop::money::{Currency, Money};
+use shop::money::Money;
 use shop::order::Order;
 use shop::payment::{Provider, RefundPlan};
 use utoipa::ToSchema;
@@ -20,6 +20,15 @@ pub struct RefundPreview {
     #[schema(value_type = crate::SignedMoney)]
     pub adjustment: Money,
     pub refunds: Vec<PlannedRefund>,
+    /// The sum of `refunds`. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<Money>,
+    /// What goes back only if a refund at the provider was goodwill, or if a dispute is won. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Money>,
+    /// What does not go back, because an earlier refund or a lost dispute has returned it. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub covered: Option<Money>,
     /// Whether the order has no other units, and would be canceled.
     pub cancels_order: bool,
     /// The order's current revision.
@@ -33,17 +42,23 @@ pub struct PlannedRefund {
     pub amount: Money,
 }
 
-impl PlannedRefund {
-    pub(crate) fn all(refunds: &[(Provider, i64)], currency: Currency) -> Vec<Self> {
-        refunds
-            .iter()
-            .map(|&(provider, amount)| Self { provider, amount: Money::new(amount, currency) })
-            .collect()
-    }
+/// Where the money of a change goes. For an exchange's order, the payments are those of the first order.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PayoutView {
+    pub refunds: Vec<PlannedRefund>,
+    /// The sum of `refunds`. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<Money>,
+    /// What goes back only if a refund at the provider was goodwill, or if a dispute is won. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Money>,
+    /// What does not go back, because an earlier refund or a lost dispute has returned it. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub covered: Option<Money>,
 }
 
 impl RefundPreview {
-    pub fn of(order: &Order, plan: &RefundPlan) -> Self {
+    pub fn of(order: &Order, plan: &RefundPlan, payout: PayoutView) -> Self {
         let money = |amount| Money::new(amount, order.currency);
         Self {
             amount: money(plan.total),
@@ -52,7 +67,10 @@ impl RefundPreview {
             shipping: money(plan.shipping),
             tax: money(plan.items.tax + plan.shipping_tax),
             adjustment: money(plan.total - plan.items.total - plan.shipping),
-            refunds: PlannedRefund::all(&plan.refunds, order.currency),
+            refunds: payout.refunds,
+            sent: payout.sent,
+            waiting: payout.waiting,
+            covered: payout.covered,
             cancels_order: plan.cancels_order,
             revision: order.revision,
         }

@@ -4,8 +4,8 @@ use shop::money::{Currency, Money};
 use shop::order::{Order, payment_id};
 use shop::payment::offline::{BankAccount, OfflineKind, OfflineTerms};
 use shop::payment::{
-    CaptureMode, Dispute, DisputeStatus, Mismatch, NextAction, Provider, Purpose, RefundCause, RefundReason,
-    RefundState, RefundedLine, State, Unmatched, Warning,
+    CaptureMode, Dispute, DisputeStatus, Mismatch, NextAction, Provider, Purpose, RefundCause, RefundClass,
+    RefundOrigin, RefundReason, RefundState, RefundedLine, State, Unmatched, Warning,
 };
 use shop::private::Private;
 use shop::time::Timestamp;
@@ -109,7 +109,7 @@ impl From<Dispute> for DisputeView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WarningView {
     /// `payment_disputed`, `payment_not_captured`, `authorization_ended`, `balance_due` or `items_refunded`.
-    /// The preview of a return may have `refund_not_assigned`. More may be added.
+    /// Staff also get `refund_not_assigned` and `money_waits`, and `nothing_sent` in the response to a refund. More may be added.
     #[schema(example = "payment_disputed")]
     pub code: String,
     pub detail: String,
@@ -221,7 +221,7 @@ pub struct RefundView {
     pub reason: RefundCause,
     /// Omitted for `shop`.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
-    pub origin: shop::payment::RefundOrigin,
+    pub origin: RefundOrigin,
     pub status: RefundState,
     /// True while staff still have to send the money, because the payment was manual. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
@@ -235,6 +235,9 @@ pub struct RefundView {
     /// True if it was made at the payment provider, and staff have yet to say what it is for. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub unassigned: bool,
+    /// What staff have said that it was for. Omitted until then, and once the whole sale is credited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub class: Option<RefundClass>,
     /// What the next returns, cancellations and price reductions refund less because of it: 0 for goodwill. Omitted unless
     /// staff have classified it, and once all of it is deducted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -309,12 +312,16 @@ impl RefundView {
     /// Makes the view of an order's refund; `None` if the order has no such refund.
     pub fn of(id: RefundId, order: &Order) -> Option<Self> {
         let refund = shop::payment::queries::refund(order, id)?;
+        let position = usize::from(id.ordinal()) - 1;
         let owed = match refund.state {
-            RefundState::Failed => {
-                shop::payment::still_owed(order).get(usize::from(id.ordinal()) - 1)?.total()
-            }
+            RefundState::Failed => shop::payment::still_owed(order).get(position)?.total(),
             _ => 0,
         };
+        let outside = order.outside_refund(position);
+        let deductible = outside.and_then(|outside| match outside.answer? {
+            RefundClass::Items => Some(outside.unused()).filter(|unused| *unused > 0),
+            RefundClass::Goodwill => Some(0),
+        });
         Some(Self {
             id,
             order_id: id.order(),
@@ -326,8 +333,9 @@ impl RefundView {
             to_send: shop::payment::is_to_send(order, refund),
             owed: (owed > 0).then(|| Money::new(owed, order.currency)),
             by_transfer: refund.is_by_transfer(),
-            unassigned: refund.is_unassigned(),
-            deductible: (refund.unused() > 0).then(|| Money::new(refund.deductible(), order.currency)),
+            unassigned: outside.is_some_and(|outside| outside.answer.is_none()),
+            class: outside.and_then(|outside| outside.answer),
+            deductible: deductible.map(|amount| Money::new(amount, order.currency)),
             failure: refund.failure.clone(),
             provider_object: refund.object.clone(),
             created_at: refund.created_at,
@@ -340,11 +348,12 @@ impl RefundView {
         })
     }
 
-    /// Returns a warning if the refund was made at the provider, and staff have yet to say what it is for.
-    pub fn unassigned_warning(&self) -> Option<WarningView> {
-        self.unassigned.then(|| WarningView {
-            code: "refund_not_assigned".to_owned(),
-            detail: format!("{} was already refunded at the payment provider, and is not assigned yet (a refund of exactly this amount is not sent again)", self.amount),
+    /// Returns the newest refund at the provider that may have been for what staff have just asked for.
+    pub fn covering(id: OrderId, order: &Order) -> Option<Self> {
+        Self::all(id, order).into_iter().rfind(|refund| {
+            refund.origin == RefundOrigin::Provider
+                && refund.status != RefundState::Failed
+                && refund.class != Some(RefundClass::Goodwill)
         })
     }
 

@@ -5,14 +5,14 @@ use shop::catalog::Sku;
 use shop::ids::{GiftCardId, OrderId, RefundId, ReturnId};
 use shop::money::Money;
 use shop::order::Order;
-use shop::payment::{Provider, Refund, Warning};
+use shop::payment::Refund;
 use shop::private::Private;
 use shop::returns::texts::Texts;
 use shop::returns::{Line, Origin, Plan, Reason, Return, Settlement, Status, number};
 use shop::time::Timestamp;
 use utoipa::ToSchema;
 
-use crate::payment::{PlannedRefund, WarningView};
+use crate::payment::{PayoutView, PlannedRefund, WarningView};
 
 /// A return. Notes and messages are missing after an erasure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -34,6 +34,9 @@ pub struct ReturnView {
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub received_at: Option<Timestamp>,
+    /// The order's `refund_not_assigned` and `money_waits`. Returned only by a request that enters, receives or closes the return.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<WarningView>,
 }
 
 /// The returned units of one line of the order.
@@ -109,6 +112,7 @@ impl ReturnView {
             created_at: one.created_at,
             updated_at: one.updated_at,
             received_at: one.received_at,
+            warnings: Vec::new(),
         }
     }
 }
@@ -171,7 +175,7 @@ pub struct ReturnPreview {
     pub units_refunded_before: u32,
     pub shipping: Money,
     pub deduction: Money,
-    /// What the order no longer has, because refunds of plain amounts or a lost dispute have taken it.
+    /// What an earlier refund or a dispute has returned already, or may have.
     pub refunded_before: Money,
     /// What comes off the amount that the order has left to pay.
     pub credit: Money,
@@ -183,15 +187,27 @@ pub struct ReturnPreview {
     pub exchange_due: Money,
     /// What goes back to the customer.
     pub refund: Money,
-    /// The payments that `refund` comes from. For an exchange they are the first order's, less any lost dispute.
+    /// The payments that `refund` comes from. For an exchange they are the first order's, less what that withholds.
     pub refunds: Vec<PlannedRefund>,
-    /// The open and lost disputes of these payments, and the order's unassigned refunds. Omitted if there are none.
+    /// The sum of `refunds`. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<Money>,
+    /// What goes back only if a refund at the provider was goodwill, or if a dispute is won. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Money>,
+    /// What does not go back, because an earlier refund or a lost dispute has returned it. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub covered: Option<Money>,
+    /// The open and lost disputes of these payments, and the order's unexplained refunds. Omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<WarningView>,
+    /// The order's current revision, for `If-Match`.
+    #[serde(default)]
+    pub revision: u64,
 }
 
 impl ReturnPreview {
-    pub fn of(order: &Order, plan: &Plan, refunds: &[(Provider, i64)], warnings: &[Warning]) -> Self {
+    pub fn of(order: &Order, plan: &Plan, payout: PayoutView, warnings: Vec<WarningView>) -> Self {
         let money = |amount| Money::new(amount, order.currency);
         Self {
             amount: money(plan.amount()),
@@ -206,8 +222,12 @@ impl ReturnPreview {
             exchanged: money(plan.exchanged),
             exchange_due: money(plan.exchange_total - plan.exchanged),
             refund: money(plan.refund()),
-            refunds: PlannedRefund::all(refunds, order.currency),
-            warnings: warnings.iter().map(WarningView::of).collect(),
+            refunds: payout.refunds,
+            sent: payout.sent,
+            waiting: payout.waiting,
+            covered: payout.covered,
+            warnings,
+            revision: order.revision,
         }
     }
 }

@@ -22,7 +22,7 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
         "sending checkout_requested action_required clearing authorized captured failed voided cancel_requested canceled \
          reversed unknown unmatched",
     ),
-    ("refund", "created succeeded failed"),
+    ("refund", "created succeeded failed canceled withheld classified"),
     ("dispute", "opened updated closed"),
     ("return", "requested approved received closed rejected canceled"),
     ("withdrawal", "declared accepted resolved"),

@@ -33,17 +33,17 @@ pub fn routes(api: &mut Api) {
         let change = body.value.unwrap_or_default().command(order)?;
         let done = execute_refund(&call, change, body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
-        done.answer(StatusCode::OK, &OrderView::of(id, order))
+        done.answer(StatusCode::OK, &OrderView::with_balance(id, order))
     });
     api.add(op::FulfilOrder, async |call, (order, body)| {
         let done = ship_order(&call, order, body.value.unwrap_or_default(), body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
-        done.created(&format!("/admin/v1/orders/{id}"), &OrderView::of(id, order))
+        done.created(&format!("/admin/v1/orders/{id}"), &OrderView::with_balance(id, order))
     });
     api.add(op::DeliverFulfilment, async |call, (fulfilment, body)| {
         let done = call.execute(DeliverFulfilment { fulfilment }, body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
-        done.answer(StatusCode::OK, &OrderView::of(id, order))
+        done.answer(StatusCode::OK, &OrderView::with_balance(id, order))
     });
     api.add(op::EraseOrder, async |call, id| Ok(crate::invoices::erased(&erase_order(&call, id).await?)));
     api.add(op::PatchOrder, async |call, (id, body)| {

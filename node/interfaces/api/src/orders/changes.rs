@@ -15,7 +15,7 @@ pub fn routes(api: &mut Api) {
     api.add(op::EditOrder, async |call, (id, body)| {
         let done = edit_order(&call, id, body.value, body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
-        done.answer(StatusCode::OK, &OrderView::of(id, order))
+        done.answer(StatusCode::OK, &OrderView::with_balance(id, order))
     });
     api.add(op::PreviewOrderEdit, async |call, (id, body)| {
         preview_edit(&call, id, body.value).await?.answer()

@@ -20,7 +20,7 @@ pub fn routes(api: &mut Api) {
     api.add(op::SetTracking, async |call, (id, body)| {
         let done = call.execute(body.value.command(id)?, body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
-        done.answer(StatusCode::OK, &OrderView::of(id, order))
+        done.answer(StatusCode::OK, &OrderView::with_balance(id, order))
     });
     api.add(op::ResendOrderEmail, async |call, (order, body)| {
         let notification = body.value.unwrap_or_default().notification_id;

@@ -3,10 +3,13 @@
 use axum::response::Response;
 use http::StatusCode;
 use shop::Outcome;
-use shop::ids::{OrderId, UnmatchedId};
-use shop::order::{self, queries as orders};
+use shop::ids::{OrderId, RefundId, UnmatchedId};
+use shop::order::{self, Order, queries as orders};
 use shop::payment::{self, RequestVoid, ResolveUnmatched, queries};
-use shopnode_api_types::payment::{AttemptView, PaymentsQuery, RefundView, UnmatchedView, WarningView};
+use shopnode_api_types::order::OrderView;
+use shopnode_api_types::payment::{
+    AttemptView, BalanceView, PaymentsQuery, RefundView, UnmatchedView, WarningView, WithheldRefundView,
+};
 use shopnode_api_types::{Cursor, Page};
 use shopnode_app::payments::{self, capture_payment, payment_not_found, receivables, refund_payment};
 use shopnode_gateway::{Call, CommandResult, Problem, unexpected};
@@ -41,24 +44,23 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::RefundPayment, async |call, (id, body)| {
         let done = refund_payment(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
-        match &done.outcome {
-            Outcome::Payment(payment::Outcome::Refund(refund, order)) => {
-                let view = RefundView::of(*refund, order).ok_or_else(|| unexpected(&done.outcome))?;
-                let view = RefundView { warnings: WarningView::all(id.order(), order), ..view };
-                done.created(&format!("/admin/v1/payments/{id}"), &view)
+        let (order, opened, warnings) = refunded(&done)?;
+        let order_id = id.order();
+        let view =
+            opened.map_or_else(|| RefundView::covering(order_id, order), |id| RefundView::of(id, order));
+        match view {
+            Some(view) => done.created(&format!("/admin/v1/payments/{id}"), &RefundView { warnings, ..view }),
+            None => {
+                let view = WithheldRefundView { order_id, balance: BalanceView::of(order), warnings };
+                done.answer(StatusCode::ACCEPTED, &view)
             }
-            other => Err(unexpected(other)),
         }
     });
     api.add(op::RefundOrder, async |call, (id, body)| {
         let done =
             payments::refund_order(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
-        match &done.outcome {
-            Outcome::Payment(payment::Outcome::Refund(_, order)) => {
-                done.answer(StatusCode::OK, &shopnode_api_types::order::OrderView::of(id, order))
-            }
-            other => Err(unexpected(other)),
-        }
+        let (order, _, warnings) = refunded(&done)?;
+        done.answer(StatusCode::OK, &OrderView { warnings, ..OrderView::with_balance(id, order) })
     });
     api.add(op::MarkOrderPaid, async |call, (order, body)| {
         let done =
@@ -69,7 +71,7 @@ pub fn routes(api: &mut Api) {
             Outcome::Order(order::Outcome::Order(id, order)) => (*id, order),
             other => return Err(unexpected(other)),
         };
-        done.answer(StatusCode::OK, &shopnode_api_types::order::OrderView::of(id, order))
+        done.answer(StatusCode::OK, &OrderView::with_balance(id, order))
     });
     api.add(op::ListOverdueOrders, async |call, query| {
         receivables::list_overdue(&call, query).await?.answer()
@@ -92,6 +94,21 @@ pub fn routes(api: &mut Api) {
     api.add(op::ResolveUnmatchedPayment, async |call, (unmatched, body)| {
         Ok(call.execute(ResolveUnmatched { unmatched }, body.fingerprint).await?.no_content())
     });
+}
+
+/// Returns the order, the refund that the request has opened, and the warnings of the response.
+fn refunded(done: &CommandResult) -> Result<(&Order, Option<RefundId>, Vec<WarningView>), Problem> {
+    match &done.outcome {
+        Outcome::Payment(payment::Outcome::Refund(id, order)) => {
+            Ok((order, Some(*id), WarningView::for_staff(id.order(), order)))
+        }
+        Outcome::Payment(payment::Outcome::Credited(id, order)) => {
+            let mut warnings = WarningView::for_staff(*id, order);
+            warnings.push(WarningView::nothing_sent(order));
+            Ok((order, None, warnings))
+        }
+        other => Err(unexpected(other)),
+    }
 }
 
 fn changed_refund(done: &CommandResult) -> Result<Response, Problem> {

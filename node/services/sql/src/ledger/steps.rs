@@ -55,7 +55,8 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
     {
         return adjust(id, AdjustmentKind::PriceReduction { line: Some(units[0].0), amount: last.amount });
     }
-    if let Some(at) = order.refunds.iter().position(|refund| refund.is_unassigned())
+    if let Some(at) =
+        (0..order.refunds.len()).find(|at| order.outside_refund(*at).is_some_and(|it| it.answer.is_none()))
         && random.random_ratio(1, 8)
     {
         let class = if random.random_ratio(3, 4) { RefundClass::Items } else { RefundClass::Goodwill };
@@ -101,7 +102,7 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         }
         // Most have the value of some units, so that a later command can be assigned to them.
         33..=34 => {
-            let value = order.refund_for_canceling(&[(units[0].0, 1)]).max(100);
+            let value = order.payout_of_canceling(&[(units[0].0, 1)]).refunded().max(100);
             observe(Report::Refund(testing::dashboard_refund(
                 payment,
                 &format!("re_{}", random.random::<u32>()),

@@ -142,6 +142,10 @@ table! {
         purchase_order TEXT [CustomersRead] = personal.and_then(|personal| personal.details.purchase_order.as_ref()),
         /// What is written off and still unpaid
         written_off INTEGER = order.bad_debt(),
+        /// What goes back only if the unexplained refunds were goodwill, or if the open disputes are won
+        waiting INTEGER = order.open_balance().map_or(0, |balance| balance.waiting),
+        /// The refunds at the payment provider of which staff have yet to say what they were for
+        unexplained INTEGER = order.open_balance().map_or(0, |balance| balance.unexplained),
     }
 }
 

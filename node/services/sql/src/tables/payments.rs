@@ -96,6 +96,7 @@ table! {
         },
         /// When the value left the shop: `created_at`, also if it failed later. For a manual refund, when staff sent it
         paid_at TEXT = match payment.map(|payment| payment.provider) {
+            _ if refund.state == RefundState::Canceled => None,
             Some(Provider::Manual) => (refund.state == RefundState::Succeeded).then_some(refund.updated_at),
             _ => Some(refund.created_at),
         },
