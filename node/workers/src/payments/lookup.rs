@@ -60,7 +60,7 @@ impl Work<'_> {
                     match error.code() {
                         // The refund will be refused for the same reason, and so fails instead of waiting.
                         codes::NOT_FOUND | CONNECTION_REMOVED => Ok(Vec::new()),
-                        // Once it is recorded as sent, neither the case above nor an equal dashboard refund ends it.
+                        // Once it is recorded as sent, neither the case above nor a smaller balance ends it.
                         _ => return Err(WorkerError::RefundsNotListed(error.to_string())),
                     }
                 }
@@ -286,7 +286,10 @@ impl Work<'_> {
     ) -> Result<bool, WorkerError> {
         let mut taken = false;
         let mut unplaced = Vec::new();
-        for answer in self.unknown_among(refunds) {
+        let mut answers = self.unknown_among(refunds);
+        // The shop's own come first: they decide which open refund one from the dashboard has made too large.
+        answers.sort_by_key(|answer| matches!(answer, Answer::Refund(it) if it.refund_id.is_none()));
+        for answer in answers {
             // The shop also accepts some reports by ignoring them, and those would be reported again without end.
             if self.observe(provider, &answer).await? && self.is_on_order(&answer)? {
                 taken = true;
@@ -294,8 +297,7 @@ impl Work<'_> {
                 unplaced.push(answer);
             }
         }
-        // A dashboard refund replaces an open one only if the provider has too little left for that. The order knows what is
-        // left once it has the later refunds of the list.
+        // Below active version 12, a dashboard refund may fit only once the order has the later refunds of the list.
         if taken {
             self.observe_all(provider, &unplaced).await?;
         }
