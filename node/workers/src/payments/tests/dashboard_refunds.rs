@@ -1,12 +1,12 @@
 //! Tests of refunds after staff have refunded a part of the payment in the provider's dashboard. No webhook tells the shop.
 
 use serde_json::json;
-use shop::ids::OrderId;
+use shop::ids::{OrderId, RefundId};
 use shop::order::testing::{dashboard_refund, report};
 use shop::order::{self, Status};
 use shop::payment::{
-    Observe, Outcome, PaymentReport, PaymentStatus, Provider, RefundReport, RefundState, Report,
-    RequestRefund, ResolveUnmatched, Source, has_failed_refund,
+    ClassifyRefund, Observe, Outcome, PaymentReport, PaymentStatus, Provider, RefundClass, RefundReport,
+    RefundState, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund,
 };
 use shopnode_base::terms::STORE;
 use shopnode_cluster::testing::until;
@@ -43,6 +43,10 @@ impl Harness {
         }
     }
 
+    async fn call_goodwill(&self, order: OrderId, ordinal: u8) {
+        self.run(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Goodwill }).await;
+    }
+
     async fn request_refunds(&self, order: OrderId, amounts: &[i64]) {
         for &amount in amounts {
             self.run(RequestRefund { payment: order::payment_id(order, 0), amount: Some(amount) }).await;
@@ -76,7 +80,9 @@ impl Harness {
 #[tokio::test]
 async fn a_refund_is_not_sent_if_the_dashboard_has_made_it() {
     let harness = Harness::new().await;
-    let cases: [(&[i64], &[i64], &[i64]); 5] = [
+    let cases: [(&[i64], &[i64], &[i64]); 7] = [
+        (&[100], &[300], &[100, 200]),
+        (&[400], &[300], &[400]),
         (&[300], &[300], &[300]),
         (&[300], &[300, 300], &[300, 300]),
         (&[300, 300], &[300, 300], &[300, 300]),
@@ -96,6 +102,23 @@ async fn a_refund_is_not_sent_if_the_dashboard_has_made_it() {
         );
         assert!(!has_failed_refund(&harness.order(order)));
     }
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn what_has_waited_is_sent_once_if_the_dashboards_refund_was_goodwill() {
+    let harness = Harness::new().await;
+    let order = harness.paid_order().await;
+    harness.refund_in_the_dashboard(order, &[400]).await;
+    harness.request_refunds(order, &[300]).await;
+    assert_eq!(harness.finish_refunds(order).await, [400]);
+    let waiting = harness.order(order);
+    assert_eq!((waiting.refunds[0].state, waiting.balance().waiting), (RefundState::Canceled, 300));
+    for _ in 0..2 {
+        harness.call_goodwill(order, 2).await;
+        assert_eq!(harness.finish_refunds(order).await, [300, 400]);
+    }
+    assert_eq!(harness.refunds_at_provider().await, 2);
     harness.cluster.close().await;
 }
 
@@ -147,6 +170,7 @@ async fn a_refund_that_fits_no_order_does_not_hold_up_the_next() {
     // The order has too little left for the refund in the dashboard.
     let earlier = RefundReport { payment: Some((payment, object)), ..dashboard_refund(payment, "re_1", 600) };
     harness.hear(Report::Refund(earlier)).await;
+    harness.call_goodwill(order, 1).await;
     harness.refund_in_the_dashboard(order, &[500]).await;
     harness.request_refunds(order, &[100]).await;
     assert_eq!(harness.finish_refunds(order).await, [100, 600]);

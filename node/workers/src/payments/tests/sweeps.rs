@@ -102,5 +102,7 @@ async fn the_look_up_before_a_refund_finds_a_dispute() {
     stop.cancel();
     worker.await.unwrap();
     assert!(harness.ledger().await.iter().all(|(kind, _)| kind != "refund"));
+    let order = harness.order(id);
+    assert_eq!((order.refunds[0].state, order.balance().waiting), (RefundState::Canceled, 300));
     harness.cluster.close().await;
 }
