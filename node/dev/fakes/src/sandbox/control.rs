@@ -14,6 +14,7 @@
 //!  "search": false,
 //!  "settle_clearing": true,
 //!  "settle_refunds": "succeeded|failed",
+//!  "fail_refund": "re_…",
 //!  "dashboard_refund": {"payment_intent": "pi_…", "amount": 2000},
 //!  "dispute": {"payment_intent": "pi_…", "status": "needs_response|under_review|won|lost|warning_needs_response|…"},
 //!  "clear_faults": true,
@@ -166,6 +167,8 @@ pub(super) struct Control {
     pub settle_clearing: bool,
     /// Settles all pending refunds now.
     pub settle_refunds: Option<Outcome>,
+    /// Lets a refund fail that has succeeded, as when the card is closed.
+    pub fail_refund: Option<String>,
     pub dashboard_refund: Option<refunds::DashboardRefund>,
     /// Opens the dispute of a payment, or gives it another status.
     pub dispute: Option<disputes::Change>,

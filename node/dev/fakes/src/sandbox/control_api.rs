@@ -37,6 +37,9 @@ pub(super) async fn control(State(app): State<App>, body: Result<Json<Control>, 
     if let Some(outcome) = control.settle_refunds {
         refunds::settle_all(&app, outcome);
     }
+    if let Some(id) = &control.fail_refund {
+        refunds::fail(&app, id);
+    }
     if let Some(Err(refusal)) =
         control.dashboard_refund.as_ref().map(|refund| refunds::in_dashboard(&app, refund))
     {

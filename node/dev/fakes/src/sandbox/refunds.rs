@@ -109,7 +109,7 @@ pub(super) async fn settle_later(app: App, id: String) {
     let Some(after_ms) = settings.settle_after_ms else { return };
     tokio::time::sleep(Duration::from_millis(after_ms.min(MAX_DELAY_MS))).await;
     let outcome = app.store().settings.refunds.outcome;
-    settle(&app, &id, outcome);
+    settle(&app, &id, RefundStatus::Pending, outcome);
 }
 
 /// Settles all pending refunds.
@@ -120,16 +120,21 @@ pub(super) fn settle_all(app: &App, outcome: Outcome) {
         pending.map(|refund| refund.id.clone()).collect()
     };
     for id in pending {
-        settle(app, &id, outcome);
+        settle(app, &id, RefundStatus::Pending, outcome);
     }
 }
 
-fn settle(app: &App, id: &str, outcome: Outcome) {
+/// Lets a refund fail, if it has succeeded.
+pub(super) fn fail(app: &App, id: &str) {
+    settle(app, id, RefundStatus::Succeeded, Outcome::Failed);
+}
+
+fn settle(app: &App, id: &str, from: RefundStatus, outcome: Outcome) {
     let mut notices = Vec::new();
     let now_s = app.now_s();
     {
         let mut store = app.store();
-        if store.refunds.get(id).is_none_or(|refund| refund.status != RefundStatus::Pending) {
+        if store.refunds.get(id).is_none_or(|refund| refund.status != from) {
             return;
         }
         change(&mut store, id, outcome, Origin { idempotency_key: None, now_s });
