@@ -45,7 +45,7 @@ const BUGS: [(&str, &[&str], u64); 26] = [
     ("read-model-skips-changes", &["read_model_agrees"], 10),
     ("ready-without-progress", &["ready_sells"], 10),
     ("refund-after-key-lapsed", &["one_charge"], 10),
-    ("refund-paid-twice", &["one_charge"], 10),
+    ("refund-paid-twice", &["balance_kept"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
     ("rejection-takes-a-number", &["no_gaps"], 10),
     ("revocation-not-checked", &["revocation_holds"], 10),

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use anyhow::{Result, ensure};
 use serde_json::Value;
 
-use super::{Evidence, Funds, each, edits, is_added, number};
+use super::{Evidence, Funds, balance_kept, each, edits, is_added, number};
 use crate::trade::{History, text};
 
 /// The net amount and the tax for each percentage. Rates without an amount are left out.
@@ -40,7 +40,7 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
             .labels
             .iter()
             .any(|label| label["order_id"] == order["id"] && label["carrier_id"].is_string());
-        check_order(order, &records, had_label)?;
+        check_order(order, &records, had_label, balance_kept::uncredited(order, history))?;
         let is_test = history.separates_test_orders && order["is_test"] == true;
         ensure!(
             records.is_test.is_none_or(|own| own == is_test),
@@ -57,7 +57,7 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
     check_books(evidence, &real, &invoiced)
 }
 
-fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> {
+fn check_order(order: &Value, records: &Records, had_label: bool, uncredited: i64) -> Result<()> {
     let funds = Funds::of(order, None);
     let is_sale = matches!(text(order, "status"), "open" | "completed");
     ensure!(records.money == funds.kept() + funds.owed, "there are {funds:?}, but {records:?} for {order}");
@@ -69,7 +69,8 @@ fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> 
     } else {
         (number(order, "total") - number(order, "credited") - funds.captured - funds.waived).max(0)
     };
-    let paid = if is_sale && funds.kept() > 0 { funds.kept() + funds.waived } else { 0 };
+    let kept = funds.kept() + uncredited;
+    let paid = if is_sale && kept > 0 { kept + funds.waived } else { 0 };
     let (net, tax) = records.ledger.sum();
     ensure!(net + tax == paid + due, "{paid} are paid and {due} due, but there are {records:?} for {order}");
     ensure!(
@@ -128,7 +129,7 @@ fn check_books(evidence: &Evidence, orders: &[&Value], invoiced: &Rates) -> Resu
         payments += funds.captured - funds.exchanged - passed_back;
         refunds += funds.sent_back() - passed_back;
         lost += funds.lost;
-        received += evidence.moved(order, &["charge", "capture"]) - evidence.moved(order, &["refund"]);
+        received += evidence.moved(order, &["charge", "capture"]) - evidence.refunded(order);
         // The manual payment of an exchange is the value of a return.
         if order["exchange_of"].is_null() {
             received += transfers.captured - transfers.sent_back();

@@ -169,6 +169,11 @@ impl Evidence {
     pub fn moved(&self, order: &Value, kinds: &[&str]) -> i64 {
         self.entries(order, kinds).iter().map(|entry| number(entry, "amount")).sum()
     }
+
+    /// Returns what the providers have refunded, less what has come back to them.
+    pub fn refunded(&self, order: &Value) -> i64 {
+        self.moved(order, &["refund"]) - self.moved(order, &["refund_failed"])
+    }
 }
 
 async fn last_seq(shop: &Api) -> Result<u64> {

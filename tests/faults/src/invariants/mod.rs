@@ -2,6 +2,7 @@
 //!
 //! Clients call `check` while faults strike. `check_at_rest` runs when everything has healed and settled.
 
+pub mod balance_kept;
 mod books_agree;
 mod captures_held;
 pub mod charges_accounted;
@@ -40,13 +41,14 @@ use crate::trade::{ADDED_BY_EDITS, History, LIMITED};
 type Check = fn(&Evidence, &History) -> Result<()>;
 
 pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
-    let checks: [(&str, Check); 13] = [
+    let checks: [(&str, Check); 14] = [
         ("no_write_lost", no_write_lost::check_at_rest),
         ("repeated_keys", repeated_keys::check_at_rest),
         ("one_charge", one_charge::check_at_rest),
         ("captures_held", captures_held::check_at_rest),
         ("one_label", one_label::check_at_rest),
         ("money_conserved", money_conserved::check_at_rest),
+        ("balance_kept", balance_kept::check_at_rest),
         ("stock_conserved", stock_conserved::check_at_rest),
         ("gift_cards_conserved", gift_cards_conserved::check_at_rest),
         ("codes_conserved", codes_conserved::check_at_rest),

@@ -18,7 +18,7 @@ pub fn check(evidence: &Evidence, order: &Value) -> Result<()> {
     let [all, cards, connected] =
         [None, Some("sandbox"), Some("connected")].map(|provider| Funds::of(order, provider));
     let in_shop = (cards.captured + connected.captured, cards.sent_back() + connected.sent_back());
-    let in_ledger = (evidence.moved(order, &["charge", "capture"]), evidence.moved(order, &["refund"]));
+    let in_ledger = (evidence.moved(order, &["charge", "capture"]), evidence.refunded(order));
     ensure!(in_ledger == in_shop, "the ledger has {in_ledger:?} for {order}");
     let worth = if is_alive(order) { number(order, "total") } else { 0 };
     ensure!(

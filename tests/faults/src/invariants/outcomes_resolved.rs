@@ -53,22 +53,29 @@ pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
             let is_known = each(order, "refunds").any(|refund| refund["provider_object"] == entry["refund"]);
             ensure!(is_known, "outcomes_resolved: {entry} is missing from {order}");
         }
+        let sent_back = evidence.entries(order, &["refund_failed"]);
         let is_manual = |refund: &Value| {
             each(order, "payment_attempts")
                 .any(|it| it["id"] == refund["payment_id"] && it["provider"] == "manual")
         };
         for refund in each(order, "refunds") {
-            // A refund may fail only because of what was done at the processor, or because a payment was reversed.
+            let has_failed = sent_back.iter().any(|entry| entry["refund"] == refund["provider_object"]);
+            // A refund may end unsent only because of what was done at the processor, or because a payment was reversed.
+            let may_be_needless = is_manual(refund) || !in_dashboard.is_empty();
             let is_done = match (text(refund, "status"), text(refund, "failure")) {
+                (status, _) if has_failed => status == "failed",
                 ("succeeded", _) => true,
-                ("failed", "replaced") if is_manual(refund) => true,
+                ("canceled", _) => number(refund, "amount") == 0 && (may_be_needless || is_disputed),
+                ("failed", "replaced") => history.began_old && may_be_needless,
                 ("failed", "charge_disputed") => is_disputed,
-                ("failed", "replaced" | "amount_too_large" | "charge_already_refunded") => {
-                    !in_dashboard.is_empty()
-                }
+                ("failed", "amount_too_large" | "charge_already_refunded") => !in_dashboard.is_empty(),
                 _ => refund["to_send"] == true,
             };
             ensure!(is_done, "outcomes_resolved: this refund is unfinished: {refund}");
+            ensure!(
+                history.began_old || refund["origin"] != "assigned",
+                "outcomes_resolved: this refund was matched by its amount: {refund}"
+            );
         }
     }
     let is_dropped = |email: &Value| {

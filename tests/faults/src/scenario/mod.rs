@@ -93,6 +93,7 @@ pub async fn run<P: Platform>(
         providers.configuration += &disaster::configure(&disks, &passphrase)?;
     }
     let trade = Trade::new(random.fork(), providers.cards.clone(), providers.services.clone());
+    trade.history.borrow_mut().began_old = plan.is_old;
     let admin = providers.cards.clone();
     let (slots, suspect, verified) = Default::default();
     let is_old = plan.is_old;
@@ -260,6 +261,7 @@ impl<P: Platform> Scenario<P> {
             match (self.complete(evidence, calm_order.as_ref()).await, &calm_order) {
                 (Ok(evidence), Some(_)) => break evidence,
                 (Ok(evidence), None) => {
+                    self.trade.settle_balances(&evidence.orders).await?;
                     self.cancel_old_unpaid_orders(&evidence).await?;
                     calm_order = self.place_last_order().await?;
                     if calm_order.is_some() {

@@ -125,7 +125,7 @@ impl Trade {
     }
 
     /// Returns the order's last attempt, unless it takes seconds to get this status.
-    async fn await_attempt(&self, order: &str, status: &str) -> Result<Option<Value>> {
+    pub(super) async fn await_attempt(&self, order: &str, status: &str) -> Result<Option<Value>> {
         for pause_ms in [200, 400, 800, 1_200] {
             sleep(Duration::from_millis(pause_ms)).await;
             let attempt = self.look_at(&format!("/admin/v1/orders/{order}")).await?["payment_attempt"].take();

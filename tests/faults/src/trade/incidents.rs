@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::actions::euros;
+use super::tangles::{TANGLED, return_of_a_unit};
 use super::{ADDED_BY_EDITS, Acknowledged, STOCK, Trade, text};
-use crate::invariants::{each, number, one_charge};
+use crate::invariants::{each, number};
 
 /// The rarer actions, with their weights.
 pub const INCIDENTS: [(&str, u64); 14] = [
@@ -20,7 +21,7 @@ pub const INCIDENTS: [(&str, u64); 14] = [
     ("lost dispute", 2),
     ("won dispute", 1),
     ("refund at the processor", 4),
-    ("refund entered again", 4),
+    (TANGLED, 3),
     ("edit", 3),
     ("exchange", 3),
     ("withdrawal", 3),
@@ -29,7 +30,11 @@ pub const INCIDENTS: [(&str, u64); 14] = [
     ("limited exchange", 2),
 ];
 /// What follows from some of them, and must also happen in a run.
-pub const CONSEQUENCES: [&str; 8] = [
+pub const CONSEQUENCES: [&str; 12] = [
+    "waiting money",
+    "classification",
+    "failed refund",
+    "repeated refund",
     "return of an exchange",
     "withdrawn parcel",
     "separate test document",
@@ -56,7 +61,7 @@ impl Trade {
                 ("edits", json!({"add": [{"sku": ADDED_BY_EDITS, "quantity": 1}], "remove": remove}))
             }
             "part payment" | "write-off" => return self.sell_by_invoice(action == "write-off").await,
-            "refund entered again" => return self.enter_refund_again().await,
+            TANGLED => return self.tangle().await,
             "limited order" => return self.order_limited().await,
             "limited edit" | "limited exchange" => return self.change_limited(action).await,
             "exchange" => return self.exchange(id).await,
@@ -93,16 +98,20 @@ impl Trade {
         if !self.reserve(id) {
             return Ok(());
         }
-        let one_unit = |refund: Value| json!({"lines": [{"line": 0, "quantity": 1}], "receive": {"restock": true}, "refund": refund});
-        let lines = json!([{"sku": STOCK[self.between(0, 1) as usize].0, "quantity": 1}]);
         self.change("shipment", id, "fulfilments", json!({})).await?;
-        let body = one_unit(json!({"exchange": {"lines": lines, "payment": "later"}}));
-        let returned = self.change("exchange", id, "returns", body).await?.unwrap_or_default();
+        self.exchange_a_unit(id).await.map(drop)
+    }
+
+    /// Returns the return. The new item often comes back too.
+    pub(super) async fn exchange_a_unit(&self, id: &str) -> Result<Option<Value>> {
+        let lines = json!([{"sku": STOCK[self.between(0, 1) as usize].0, "quantity": 1}]);
+        let body = return_of_a_unit(json!({"exchange": {"lines": lines, "payment": "later"}}));
+        let Some(returned) = self.change("exchange", id, "returns", body).await? else { return Ok(None) };
         if let Some(new) = returned["settlement"]["exchange_order_id"].as_str().filter(|_| self.chance(70)) {
             self.change("shipment", new, "fulfilments", json!({})).await?;
-            self.change("return of an exchange", new, "returns", one_unit(json!({}))).await?;
+            self.change("return of an exchange", new, "returns", return_of_a_unit(json!({}))).await?;
         }
-        Ok(())
+        Ok(Some(returned))
     }
 
     async fn withdraw(&self, placed: &Acknowledged) -> Result<()> {
@@ -126,7 +135,7 @@ impl Trade {
         Ok(())
     }
 
-    /// Refunds or disputes a charge, so that only a webhook tells the shop.
+    /// Refunds or disputes a charge, so that only a webhook or a look-up tells the shop.
     async fn act_at_the_processor(&self, action: &str, id: &str) -> Result<()> {
         let order = self.look_at(&format!("/admin/v1/orders/{id}")).await?;
         let charged = each(&order, "payment_attempts")
@@ -134,52 +143,40 @@ impl Trade {
         let Some(payment) = charged.filter(|_| self.reserve(id)) else { return Ok(()) };
         let intent = text(payment, "provider_object");
         if action == "refund at the processor" {
-            let body =
-                json!({"dashboard_refund": {"payment_intent": intent, "amount": self.between(1, 700)}});
-            // The processor refuses more than the charge has left.
-            if self.cards.post("/sandbox/control", &body).await?.status != 200 {
-                return Ok(());
-            }
-            self.history.borrow_mut().refunds_to_enter.push_back(id.to_owned());
-        } else {
-            let outcome = if action == "lost dispute" { "lost" } else { "won" };
-            let dispute = |status: &str| json!({"dispute": {"payment_intent": intent, "status": status}});
-            self.cards.post("/sandbox/control", &dispute("needs_response")).await?.expect(200)?;
-            sleep(Duration::from_millis(self.between(0, 600))).await;
-            self.cards.post("/sandbox/control", &dispute(outcome)).await?.expect(200)?;
-            self.history.borrow_mut().disputes.insert(intent.to_owned(), outcome);
+            return self.refund_at_the_processor(intent).await;
         }
-        self.count(action, 1);
+        self.open_dispute(intent).await?;
+        sleep(Duration::from_millis(self.between(0, 600))).await;
+        self.decide_dispute(intent, action == "lost dispute").await
+    }
+
+    pub(super) async fn refund_at_the_processor(&self, intent: &str) -> Result<()> {
+        let body = json!({"dashboard_refund": {"payment_intent": intent, "amount": self.between(1, 700)}});
+        // The processor refuses during a dispute, and more than the charge has left.
+        let is_made = self.cards.post("/sandbox/control", &body).await?.status == 200;
+        self.count("refund at the processor", is_made.into());
         Ok(())
     }
 
-    /// Enters a refund from the processor's dashboard as the price reduction that it was meant to be.
-    async fn enter_refund_again(&self) -> Result<()> {
-        let Some(id) = self.history.borrow_mut().refunds_to_enter.pop_front() else { return Ok(()) };
-        let before = self.look_at(&format!("/admin/v1/orders/{id}")).await?;
-        let Some(refund) = each(&before, "refunds").find(|refund| refund["origin"] == "provider") else {
-            self.history.borrow_mut().refunds_to_enter.push_back(id);
-            return Ok(());
-        };
-        let is_unassigned = refund["status"] == "succeeded" && refund["unassigned"] == true;
-        if !is_unassigned || !before["balance_due"].is_null() {
-            return Ok(());
-        }
-        let mut revision = before["revision"].as_u64().unwrap_or_default();
-        if self.chance(50) {
-            let path = format!("/admin/v1/refunds/{}/classify", text(refund, "id"));
-            revision +=
-                u64::from(self.post("classification", &path, json!({"class": "items"})).await?.is_some());
-        }
-        let body = json!({"reason": "price_reduction", "amount": refund["amount"], "line": 0, "if_revision": revision});
-        let after = self.change("refund entered again", &id, "adjustments", body).await?;
-        after.map_or(Ok(()), |after| {
-            one_charge::check_entered_again(&before, &after, number(refund, "amount"))
-        })
+    pub(super) async fn open_dispute(&self, intent: &str) -> Result<()> {
+        self.set_dispute(intent, "needs_response").await
     }
 
-    /// Returns false if the order has had an exchange, a dispute or a refund at the processor. With two of them, the
-    /// processor can return money that the order no longer has, which only staff can resolve.
+    pub(super) async fn decide_dispute(&self, intent: &str, is_lost: bool) -> Result<()> {
+        let outcome = if is_lost { "lost" } else { "won" };
+        self.set_dispute(intent, outcome).await?;
+        self.history.borrow_mut().disputes.insert(intent.to_owned(), outcome);
+        self.count(&format!("{outcome} dispute"), 1);
+        Ok(())
+    }
+
+    async fn set_dispute(&self, intent: &str, status: &str) -> Result<()> {
+        let body = json!({"dispute": {"payment_intent": intent, "status": status}});
+        self.cards.post("/sandbox/control", &body).await?.expect(200).map(drop)
+    }
+
+    /// Returns false if the order has had an exchange, a dispute or a refund at the processor. Two of them can return more than
+    /// a shared order costs. They meet on [tangled orders](super::tangles), whose credits are known.
     pub(super) fn reserve(&self, id: &str) -> bool {
         self.history.borrow_mut().reserved.insert(id.to_owned())
     }

@@ -7,10 +7,11 @@ mod limited;
 mod probes;
 mod reads;
 mod revocations;
+mod tangles;
 mod uploads;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -28,6 +29,7 @@ pub use self::incidents::{CONSEQUENCES, INCIDENTS};
 pub use self::limited::{LIMIT, LIMITED};
 pub use self::probes::Observation;
 pub use self::revocations::REVOCATION;
+pub use self::tangles::Tangle;
 pub use self::uploads::{UPLOADS, Upload};
 use crate::invariants::no_write_lost;
 use crate::services::Services;
@@ -43,7 +45,8 @@ const PATIENCE: Duration = Duration::from_secs(4);
 /// How often a request is sent. The limit is no time, because blackouts skip hours.
 const MAX_ATTEMPTS: usize = 5_000;
 /// The codes that promise that a request was not executed (docs/api.md).
-const NOT_EXECUTED: [&str; 5] = ["no_quorum", "not_ready", "clock_ahead", "overloaded", "disk_full"];
+const NOT_EXECUTED: [&str; 6] =
+    ["no_quorum", "not_ready", "clock_ahead", "overloaded", "disk_full", "provider_unavailable"];
 
 pub struct Trade {
     /// A client for each member, by machine.
@@ -76,8 +79,10 @@ pub struct History {
     pub separates_test_orders: bool,
     /// How the processor has decided each dispute, by its ID of the payment.
     pub disputes: BTreeMap<String, &'static str>,
-    /// The orders with a refund at the processor that staff have not entered in the shop.
-    refunds_to_enter: VecDeque<String>,
+    /// Whether the shop began at the last release's active version, which matches refunds by their amounts.
+    pub began_old: bool,
+    /// By the ID of the order.
+    pub tangles: BTreeMap<String, Tangle>,
     /// See [`Trade::reserve`].
     reserved: BTreeSet<String>,
     /// See [`Trade::create_once`].
@@ -258,8 +263,8 @@ impl Trade {
     /// Returns one of the last `count` acknowledged writes of a kind.
     fn recent(&self, count: usize, is_wanted: impl Fn(&Acknowledged) -> bool) -> Option<Acknowledged> {
         let history = self.history.borrow();
-        let last: Vec<_> =
-            history.acknowledged.iter().rev().filter(|write| is_wanted(write)).take(count).collect();
+        let shared = history.acknowledged.iter().filter(|write| write.request.action != tangles::TANGLED);
+        let last: Vec<_> = shared.rev().filter(|write| is_wanted(write)).take(count).collect();
         self.pick(&last).cloned()
     }
 }
