@@ -12,7 +12,10 @@ pub mod webhooks;
 use shop::Code;
 use shop::ids::{OrderId, PaymentId, RefundId};
 use shop::order::{Order, queries as orders};
-use shop::payment::{GiveBackWithinLimit, IssueRefund, LimitedCommand, MarkRefundSent, RefundState, queries};
+use shop::payment::{
+    ClassifyRefund, GiveBackWithinLimit, IssueRefund, LimitedCommand, MarkRefundSent, RefundClass,
+    RefundState, queries,
+};
 use shop::user::Scope;
 use shopnode_api_types::payment::{CaptureInput, OrderRefundInput, RefundInput, RefundPreview};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, recent_staff};
@@ -128,6 +131,21 @@ pub async fn mark_refund_sent(
         look_up::before_giving_back(call, refund.order(), Way::Elsewhere).await?;
     }
     call.execute(MarkRefundSent { refund }, fingerprint).await
+}
+
+/// Records what a refund at the provider was for. Goodwill may send money that has waited.
+///
+/// # Errors
+/// `provider_unavailable`, and as [`Call::execute`].
+pub async fn classify_refund(
+    call: &Call,
+    command: ClassifyRefund,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    if command.class == RefundClass::Goodwill {
+        look_up::before_giving_back(call, command.refund.order(), Way::ToPayments).await?;
+    }
+    call.execute(command, fingerprint).await
 }
 
 /// Submits a change that causes a refund, after a look-up at the providers if the order needs one.

@@ -5,8 +5,10 @@ use super::{Label, ParcelStatus, Reason, refunded};
 use crate::ids::FulfilmentId;
 use crate::inventory::{self, Claim, Outstanding};
 use crate::order::{self, Edit, Order, Shipped, Status, UnitsCanceled, lifecycle};
+use crate::payment::{
+    self, CreditSource, MAX_REFUNDS, Payout, Purpose, RefundCause, RefundedLine, has_failed_refund,
+};
 use crate::replay::refunds::settle::give_back_of_all;
-use crate::payment::{self, CreditSource, MAX_REFUNDS, Payout, Purpose, RefundCause, RefundedLine, has_failed_refund};
 use crate::version::REFUNDED_LABELS_SINCE;
 use crate::{Ctx, Event, Halt, Timestamp};
 

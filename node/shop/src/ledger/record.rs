@@ -64,9 +64,12 @@ fn reason<'a>(order: &Order, mut events: impl Iterator<Item = &'a Event>) -> Rea
         Event::Payment(payment::Event::Captured { .. } | payment::Event::Reversed { .. }) => {
             Some(Reason::Payment)
         }
-        Event::Payment(payment::Event::RefundCreated { .. } | payment::Event::RefundFailed { .. } | payment::Event::RefundWithheld { .. } | payment::Event::RefundClassified { .. }) => {
-            Some(Reason::Refund)
-        }
+        Event::Payment(
+            payment::Event::RefundCreated { .. }
+            | payment::Event::RefundFailed { .. }
+            | payment::Event::RefundWithheld { .. }
+            | payment::Event::RefundClassified { .. },
+        ) => Some(Reason::Refund),
         _ => None,
     });
     cause.unwrap_or(if order.disputes().next().is_some() { Reason::Dispute } else { Reason::Refund })

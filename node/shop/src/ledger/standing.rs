@@ -38,7 +38,6 @@ impl Standing {
         standing
     }
 
-
     /// Returns the standing of a sale that is worth nothing: all that its items and shipping cost is goodwill.
     pub fn of_items(order: &Order) -> Self {
         if order.is_ended() {
@@ -92,4 +91,3 @@ impl Sold {
         classes::of_line(pricing, position, priced).part(kept.into(), total, tax)
     }
 }
-

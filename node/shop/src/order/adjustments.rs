@@ -117,7 +117,11 @@ impl Order {
     pub(crate) fn check_reduced(&self, position: u16) -> Result<(), Rejection> {
         let is_reduced =
             self.adjustments.iter().any(|it| it.reason == Reason::PriceReduction && it.of_line(position) > 0);
-        if is_reduced && self.account.is_none() && has_failed_refund(self) { Err(failed_refund()) } else { Ok(()) }
+        if is_reduced && self.account.is_none() && has_failed_refund(self) {
+            Err(failed_refund())
+        } else {
+            Ok(())
+        }
     }
 
     /// Prepares the cancellation of units. Their full price is about to leave the order's total, so what adjustments have

@@ -167,14 +167,19 @@ impl Before {
             return true;
         }
         if order.account.is_some() {
-            return order.credits().iter().skip(self.credits).any(|credit| credit.source != CreditSource::Provider);
+            return order
+                .credits()
+                .iter()
+                .skip(self.credits)
+                .any(|credit| credit.source != CreditSource::Provider);
         }
         let sent =
             order.refunds.iter().skip(self.refunds).filter(|refund| refund.origin == RefundOrigin::Shop);
         let mut causes = sent.map(|refund| refund.cause);
         let is_adopted =
             order.refunds.get(self.refunds).is_some_and(|refund| refund.origin == RefundOrigin::Provider);
-        !is_adopted && causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled))
+        !is_adopted
+            && causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled))
     }
 }
 

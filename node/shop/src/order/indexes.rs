@@ -6,7 +6,9 @@ use crate::ctx::Ctx;
 use crate::ids::{ClientId, CustomerId, OrderId};
 use crate::order::{GuestOrders, Order, OrdersByCustomer, OrdersByStatus, Status, guest_orders};
 use crate::payment::by_state::States;
-use crate::payment::{self, FailedRefunds, PaymentDeadlines, PaymentWork, PaymentsByState, RefundsToSend, WaitingBalances};
+use crate::payment::{
+    self, FailedRefunds, PaymentDeadlines, PaymentWork, PaymentsByState, RefundsToSend, WaitingBalances,
+};
 use crate::tables::Present;
 use crate::time::Timestamp;
 use crate::version::{FAILED_REFUNDS_SINCE, GUEST_ORDERS_SINCE};

@@ -66,7 +66,10 @@ impl Order {
 
     /// Returns whether an open order has goods left to ship whose money has gone back, or is on its way back.
     pub fn has_refunded_goods_left(&self) -> bool {
-        if (self.refunds.is_empty() && self.credits().is_empty()) || self.status != Status::Open || self.cancel_wanted {
+        if (self.refunds.is_empty() && self.credits().is_empty())
+            || self.status != Status::Open
+            || self.cancel_wanted
+        {
             return false;
         }
         // A refund does not always name all items: a part of the money may have gone back as goodwill.

@@ -79,7 +79,11 @@ impl Order {
 
     /// Returns the minor units that the buyer pays for the order after all credits.
     pub(crate) fn sale(&self) -> i64 {
-        if self.is_ended() { 0 } else { (self.totals.total - self.credits().iter().map(Credit::amount).sum::<i64>()).max(0) }
+        if self.is_ended() {
+            0
+        } else {
+            (self.totals.total - self.credits().iter().map(Credit::amount).sum::<i64>()).max(0)
+        }
     }
 }
 

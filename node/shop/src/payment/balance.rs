@@ -28,8 +28,6 @@ pub struct Balance {
     pub unexplained: i64,
     /// What the bank holds for disputes that are not decided.
     pub disputed: i64,
-    /// What has gone back, and has not lowered the sale in the ledger. It has no credit note.
-    pub uncredited: i64,
     /// Whether the shop or its books depend on an answer about `unexplained`.
     pub needs_answer: bool,
     /// The balance itself, without the disputed money. Below 0, the buyer has paid less than the sale.
@@ -60,13 +58,11 @@ impl Order {
         let unexplained: i64 = self.questions().map(|refund| refund.amount).sum();
         let owed = net.min(payout::room(self)).max(0);
         let waiting = ((held - (sale - unexplained).max(0)).min(self.refundable()) - owed).max(0);
-        let uncredited = self.booked_value() - self.due().max(0) - (self.settled() - lost - self.refunding());
         Balance {
             owed,
             waiting,
             unexplained,
             disputed,
-            uncredited: uncredited.clamp(0, self.refunding()),
             needs_answer: self.questions().any(|refund| waiting > 0 || !refund.is_booked),
             net,
             unpaid: if self.is_ended() { 0 } else { self.unpaid().max(0) },
@@ -92,7 +88,9 @@ impl Order {
         if self.account.is_none() || self.is_ended() {
             return old::settle::credited(self);
         }
-        (self.totals.total - self.unpaid().max(0) - self.settled()).min(self.totals.total - self.sale()).max(0)
+        (self.totals.total - self.unpaid().max(0) - self.settled())
+            .min(self.totals.total - self.sale())
+            .max(0)
     }
 
     /// Returns the part of [`Order::credited`] that is for returns.
@@ -111,6 +109,14 @@ impl Order {
         let returned = self.explained_refunds() + self.lost();
         let kept = if returned >= self.captured() { 0 } else { self.settled() - returned };
         (self.sale().min(kept + self.due().max(0)) - self.booked_in_advance()).max(0)
+    }
+
+    /// Returns the minor units by which the ledger's sale exceeds the money that is kept or due.
+    #[cfg(any(test, feature = "testing"))]
+    pub fn uncredited(&self) -> i64 {
+        let order = self.at_version(BALANCE_SINCE);
+        let kept = order.settled() - order.lost() - order.refunding();
+        (order.booked_value() - order.due().max(0) - kept).clamp(0, order.refunding())
     }
 
     /// Returns the captured minor units that neither a refund nor a lost dispute has taken.

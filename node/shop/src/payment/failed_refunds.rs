@@ -18,5 +18,3 @@ table!(
     FailedRefundsIndexed: () => IndexProgress,
     audit: None, secrets: None, files: None, personal: None;
 );
-
-

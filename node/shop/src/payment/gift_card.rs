@@ -8,10 +8,10 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{AccountMailId, GiftCardId, OrderId};
-use crate::money::Money;
 use crate::ledger;
-use crate::order::{Order, payment_id};
+use crate::money::Money;
 use crate::order::record::Draft;
+use crate::order::{Order, payment_id};
 use crate::outcome::Outcome;
 use crate::payment::settle::{give_back, refundable, settle};
 use crate::payment::{
@@ -306,7 +306,8 @@ pub(super) fn credit(ctx: &mut Ctx<'_, '_>, order: &Order, position: usize, amou
     // An abandoned checkout must not prolong a card.
     let was_sold = order.ledger.iter().any(|entry| entry.reason == ledger::Reason::Sale);
     let usable_until = ctx.now.plus_millis(REFUND_MILLIS);
-    if ctx.active_version >= BALANCE_SINCE && was_sold && card.expires_at.is_some_and(|at| at < usable_until) {
+    if ctx.active_version >= BALANCE_SINCE && was_sold && card.expires_at.is_some_and(|at| at < usable_until)
+    {
         gift_card_history::record(ctx, id, &card)?;
         card.expires_at = Some(usable_until);
     }

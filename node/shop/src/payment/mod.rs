@@ -64,16 +64,16 @@ pub(crate) use exchange::pay_with_return;
 pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed};
 pub use hosted::{HOSTED_METHOD, Hosted};
 pub use manual_refunds::{RefundsToSend, is_to_send};
+pub(crate) use model::payment_of;
 pub use model::{
     Answer, Attempt, CaptureMode, Destination, Intent, MAX_ATTEMPTS, MAX_REFUNDS, Mismatch, NextAction,
     PaymentWork, Provider, Refund, RefundCause, RefundOrigin, RefundState, ResolvedObjects, Sent, State,
     Unmatched, UnmatchedObjects,
 };
-pub(crate) use model::payment_of;
 pub use outside::{OutsideRefund, RefundClass};
 pub use pass_back::{FinalRefunds, final_refunds};
-pub use payout::Payout;
 pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
+pub use payout::Payout;
 pub(crate) use purpose::value_of;
 pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};
 pub use report::{PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};

@@ -434,7 +434,13 @@ impl Refund {
         Self { repeats, ..Self::at(ctx.now, payment, amount, cause, state) }
     }
 
-    pub(super) fn at(now: Timestamp, payment: PaymentId, amount: i64, cause: RefundCause, state: RefundState) -> Self {
+    pub(super) fn at(
+        now: Timestamp,
+        payment: PaymentId,
+        amount: i64,
+        cause: RefundCause,
+        state: RefundState,
+    ) -> Self {
         Self {
             payment,
             amount,

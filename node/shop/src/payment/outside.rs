@@ -11,8 +11,8 @@ use crate::order::{Order, Status};
 use crate::payment::payout::{has_room, lower_unsent, release};
 use crate::payment::settle::{append, refundable_of};
 use crate::payment::{
-    self, CreditSource, MAX_REFUNDS, Operation, Payout, Purpose, Refund, RefundCause, RefundOrigin, RefundReason,
-    RefundReport, RefundState, queries,
+    self, CreditSource, MAX_REFUNDS, Operation, Payout, Purpose, Refund, RefundCause, RefundOrigin,
+    RefundReason, RefundReport, RefundState, queries,
 };
 use crate::version::BALANCE_SINCE;
 use crate::{Code, Ctx, Halt, Rejection, detail};
@@ -45,7 +45,11 @@ pub struct OutsideRefund {
 impl OutsideRefund {
     /// Returns the part for which no credit has been entered, unless it was goodwill.
     pub fn unused(&self) -> i64 {
-        if self.has_failed || self.answer == Some(RefundClass::Goodwill) { 0 } else { self.amount - self.used }
+        if self.has_failed || self.answer == Some(RefundClass::Goodwill) {
+            0
+        } else {
+            self.amount - self.used
+        }
     }
 }
 
@@ -121,7 +125,10 @@ pub(crate) fn is_adoptable(order: &Order, payment: PaymentId, report: &RefundRep
     let is_our_capture = attempt.sent.is_some_and(|sent| sent.operation == Operation::Capture);
     let is_release =
         !is_our_capture && report.refund.is_none() && amount == attempt.authorized - attempt.captured;
-    amount > 0 && !is_release && order.refunds.len() + 2 <= MAX_REFUNDS && report.amount.currency == order.currency
+    amount > 0
+        && !is_release
+        && order.refunds.len() + 2 <= MAX_REFUNDS
+        && report.amount.currency == order.currency
 }
 
 /// Adds the reported refund to the order, and returns its position. Returns `None`, and changes nothing, if it cannot be one
@@ -155,7 +162,8 @@ pub(super) fn adopt(
         is_booked: false,
         has_failed: false,
     });
-    let has_returned_all = order.refunding() >= order.captured() && order.is_paid() && !order.pays_for_exchange();
+    let has_returned_all =
+        order.refunding() >= order.captured() && order.is_paid() && !order.pays_for_exchange();
     if has_returned_all && order.sale() > 0 {
         let rest = Purpose::of_rest(order);
         order.refunds[position].purpose = Some(rest.clone().take(amount));

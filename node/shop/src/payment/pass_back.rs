@@ -109,7 +109,6 @@ fn first_order(new: &Order, position: usize, active_version: u32) -> Option<Orde
     (active_version >= EXCHANGE_REFUNDS_SINCE && new.exchange_of == Some(from)).then(|| from.order())
 }
 
-
 /// Takes `amount` minor units off the refunds that paid for the order `new`, and plans where they go instead. Returns `None` if
 /// the first order cannot refund them. Then staff send the money, because an expiry must not be rejected.
 fn lower(first: &mut Order, new: OrderId, amount: i64) -> Option<(Payout, Purpose)> {

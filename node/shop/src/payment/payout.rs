@@ -7,8 +7,8 @@ use crate::order::{Order, Status, payment_id};
 use crate::payment::outside::left_at_provider;
 use crate::payment::settle::{open_refund, refund_sequence};
 use crate::payment::{
-    self, Balance, CreditSource, Destination, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin,
-    RefundState, is_to_send, payment_of,
+    self, Balance, CreditSource, Destination, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause,
+    RefundOrigin, RefundState, is_to_send, payment_of,
 };
 use crate::version::BALANCE_SINCE;
 use crate::{Ctx, Halt, Money};
@@ -163,7 +163,8 @@ impl Order {
         let after = self.balance();
         let owed = if storage::planted!("cancellation-not-refunded") { 0 } else { after.owed };
         let Payout { off_due, withheld, .. } = Payout::since(before, self);
-        let mut payout = Payout { off_due, ..Payout::of(self, owed, withheld.max(after.waiting), after.waiting) };
+        let mut payout =
+            Payout { off_due, ..Payout::of(self, owed, withheld.max(after.waiting), after.waiting) };
         payout.shares.sort_unstable();
         payout
     }
@@ -200,7 +201,12 @@ pub(super) fn release(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, amount: i64) -> 
 /// before. Returns by how much it has lowered them.
 ///
 /// A worker may have read a refund's amount, so it cancels a refund and opens a smaller one.
-pub(super) fn lower_unsent(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, taken: i64, due: i64) -> Result<i64, Halt> {
+pub(super) fn lower_unsent(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    taken: i64,
+    due: i64,
+) -> Result<i64, Halt> {
     let excess = (-draft.order.balance().net - due).clamp(0, taken);
     let mut canceled = Vec::new();
     let mut total = 0;
@@ -209,7 +215,9 @@ pub(super) fn lower_unsent(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, taken: i64,
         let refund = &order.refunds[at];
         let is_too_much = match refund.state {
             _ if refund.object.is_some() => false,
-            RefundState::Sending | RefundState::Unknown => refund.amount > left_at_provider(order, refund.payment),
+            RefundState::Sending | RefundState::Unknown => {
+                refund.amount > left_at_provider(order, refund.payment)
+            }
             state if state == RefundState::Created || is_to_send(order, refund) => {
                 total < excess || room_of(order, payment_of(refund)) < 0
             }
@@ -267,7 +275,8 @@ pub(super) fn room(order: &Order) -> i64 {
 
 /// Below 0 if the payment's refunds and disputes exceed it.
 fn room_of(order: &Order, position: usize) -> i64 {
-    let refunds = order.refunds.iter().filter(|it| payment_of(it) == position && it.state != RefundState::Failed);
+    let refunds =
+        order.refunds.iter().filter(|it| payment_of(it) == position && it.state != RefundState::Failed);
     let attempt = &order.attempts[position];
     attempt.captured - attempt.withdrawn() - refunds.map(|refund| refund.amount).sum::<i64>()
 }

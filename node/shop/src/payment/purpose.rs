@@ -67,7 +67,6 @@ impl Purpose {
         self.lines.iter().map(|line| line.amount).sum::<i64>() + self.shipping + self.goodwill
     }
 
-
     /// Returns all units and shipping that no refund is for yet.
     pub(crate) fn of_rest(order: &Order) -> Self {
         let lines = (0..=u16::MAX).zip(&order.lines).map(|(position, line)| {
@@ -90,7 +89,9 @@ impl Purpose {
         let mut rest = Self::default();
         // The refund of an adjustment names no items.
         let credits = order.credits().iter().rev().map(|credit| &credit.purpose);
-        for credit in credits.filter(|it| !matches!(it.reason, Some(RefundReason::PriceReduction | RefundReason::TaxCorrection))) {
+        for credit in credits.filter(|it| {
+            !matches!(it.reason, Some(RefundReason::PriceReduction | RefundReason::TaxCorrection))
+        }) {
             rest.lines.extend(credit.lines.iter().filter(|line| line.quantity > 0));
             rest.shipping += credit.shipping;
         }
@@ -164,7 +165,6 @@ impl Purpose {
         Self { goodwill: amount - taken.shipping, ..taken }
     }
 }
-
 
 impl Order {
     /// Returns the refunded units of a line, without those that were canceled separately.

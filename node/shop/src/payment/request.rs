@@ -1,10 +1,10 @@
 //! A refund that staff ask for. It repeats what failed refunds owe, and the rest is a new credit.
 
-use crate::order::{Order, Totals};
 use crate::order::record::Draft;
+use crate::order::{Order, Totals};
 use crate::payment::{
-    self, CreditSource, Payout, Purpose, RefundCause, RefundItems, RefundOrder, RefundReason, RefundedLine, payout,
-    still_owed, value_of,
+    self, CreditSource, Payout, Purpose, RefundCause, RefundItems, RefundOrder, RefundReason, RefundedLine,
+    payout, still_owed, value_of,
 };
 use crate::pricing::half_up;
 use crate::{Code, Ctx, Halt, Money, Rejection, detail};
@@ -31,7 +31,8 @@ impl Request {
         debts.reverse();
         let has_items = refund.items != RefundItems::default();
         // An amount that equals an unexplained refund's rest may be that refund again.
-        let is_all = !has_items && refund.amount.is_none_or(|amount| amount == left && order.paid_in_advance() == 0);
+        let is_all =
+            !has_items && refund.amount.is_none_or(|amount| amount == left && order.paid_in_advance() == 0);
         let mut request = if has_items {
             Self::of_items(order, refund, &debts)?
         } else {
@@ -65,7 +66,8 @@ impl Request {
     fn of_items(order: &Order, refund: &RefundOrder, debts: &[(u8, Purpose)]) -> Result<Self, Rejection> {
         let mut new = refund.clone();
         let repeats = Vec::from_iter(debts.iter().map(|(at, debt)| (*at, take_owed(&mut new.items, debt))));
-        let is_repeated = |line: u16| repeats.iter().any(|(_, part)| part.lines.iter().any(|it| it.line == line));
+        let is_repeated =
+            |line: u16| repeats.iter().any(|(_, part)| part.lines.iter().any(|it| it.line == line));
         new.items.lines.retain(|&(line, units)| units > 0 || !is_repeated(line));
         let mut priced = Purpose::of_items(order, &new.with_delivery(order, order.refundable())?)?;
         let repeated: i64 = repeats.iter().map(|(_, part)| part.total()).sum();
@@ -104,10 +106,11 @@ impl Request {
         let new = self.credit.lines.iter().filter(|_| self.has_items);
         let new = new.map(|line| value_of(order, line.line, line.quantity));
         let repeated = self.repeats.iter().flat_map(|(_, part)| &part.lines);
-        let repeated = repeated.filter(|line| named.lines.iter().any(|(at, _)| *at == line.line)).map(|line| {
-            let whole = order.value_after_exemption(line.line, line.quantity, 0);
-            Totals { total: line.amount, tax: half_up(whole.tax, line.amount, whole.total), ..whole }
-        });
+        let repeated =
+            repeated.filter(|line| named.lines.iter().any(|(at, _)| *at == line.line)).map(|line| {
+                let whole = order.value_after_exemption(line.line, line.quantity, 0);
+                Totals { total: line.amount, tax: half_up(whole.tax, line.amount, whole.total), ..whole }
+            });
         new.chain(repeated).collect()
     }
 
@@ -147,7 +150,11 @@ fn up_to(debts: Vec<(u8, Purpose)>, mut amount: i64) -> Vec<(u8, Purpose)> {
 
 /// Takes out of the items what a failed refund was for, and returns that.
 fn take_owed(items: &mut RefundItems, debt: &Purpose) -> Purpose {
-    let mut part = Purpose { shipping: debt.shipping.min(items.shipping).max(0), reason: debt.reason, ..Purpose::default() };
+    let mut part = Purpose {
+        shipping: debt.shipping.min(items.shipping).max(0),
+        reason: debt.reason,
+        ..Purpose::default()
+    };
     items.shipping -= part.shipping;
     for (line, units) in &mut items.lines {
         for owed in debt.lines.iter().filter(|owed| owed.line == *line && !owed.is_removed) {

@@ -18,8 +18,8 @@ use crate::order::{Order, Status, payment_id};
 use crate::payment::pass_back::pass_back;
 use crate::payment::step::is_wanted;
 use crate::payment::{
-    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin,
-    RefundState, State,
+    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause,
+    RefundOrigin, RefundState, State,
 };
 use crate::rejection::{Halt, Rejection};
 use crate::replay::refunds as old;
@@ -108,7 +108,6 @@ pub(crate) fn check_at_rest(id: OrderId, order: &Order) -> Result<(), Rejection>
     if waits_for_staff { Ok(()) } else { Err(in_progress(payment_id(id, position), attempt.state)) }
 }
 
-
 /// Lowers an open payment by hand to what is still due, or drops it.
 pub(crate) fn ask_for_less(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
     let due = draft.order.due();
@@ -121,8 +120,6 @@ pub(crate) fn ask_for_less(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
         drop_unsent(ctx, draft);
     }
 }
-
-
 
 /// Cancels attempts that were never sent to a provider.
 pub(crate) fn drop_unsent(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
@@ -147,15 +144,12 @@ pub(crate) fn refundable_of(order: &Order, position: usize) -> i64 {
     not_returned(order, position, |refund| refund.state != RefundState::Failed)
 }
 
-
 /// Returns the captured minor units of an attempt, without lost disputes and the refunds that `counts` selects.
 pub(crate) fn not_returned(order: &Order, position: usize, counts: impl Fn(&Refund) -> bool) -> i64 {
     let of_it = order.refunds.iter().filter(|refund| usize::from(refund.payment.ordinal()) == position + 1);
     let returned: i64 = of_it.filter(|refund| counts(refund)).map(|refund| refund.amount).sum();
     order.attempts.get(position).map_or(0, |attempt| attempt.captured - attempt.lost() - returned).max(0)
 }
-
-
 
 /// Returns the positions of the attempts in the order in which they are refunded.
 pub(crate) fn refund_sequence(order: &Order) -> Vec<usize> {
@@ -317,7 +311,8 @@ pub(crate) fn check_invariants(order: &Order) -> Result<(), Rejection> {
         let of_it = |refund: &&Refund| usize::from(refund.payment.ordinal()) == position + 1;
         // A provider does not know what the shop has put on a gift card or into an exchange.
         let is_fact = |refund: &Refund| refund.origin == RefundOrigin::Provider && order.account.is_some();
-        let counted = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed && !is_fact(refund));
+        let counted =
+            order.refunds.iter().filter(|refund| refund.state != RefundState::Failed && !is_fact(refund));
         if counted.filter(of_it).map(|refund| refund.amount).sum::<i64>() > attempt.captured {
             return broken("the refunded amount would exceed the captured amount");
         }
@@ -333,5 +328,3 @@ fn is_secured(order: &Order) -> bool {
     };
     order.attempts.iter().map(set_aside).sum::<i64>() >= order.totals.total
 }
-
-

@@ -221,5 +221,4 @@ impl Order {
         let adjustments = self.adjustments.iter().map(|adjustment| &adjustment.credit);
         settlements.map(|settlement| &settlement.credit).chain(adjustments)
     }
-
 }

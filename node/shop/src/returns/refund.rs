@@ -12,9 +12,9 @@ use crate::ctx::Ctx;
 use crate::detail;
 use crate::ids::{GiftCardId, OrderId, ReturnId};
 use crate::money::Money;
-use crate::order::{Order, Orders};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
+use crate::order::{Order, Orders};
 use crate::outcome::Outcome;
 use crate::payment::gift_card::{GiftCard, GiftCards, GiftCode};
 use crate::payment::gift_card_details::Details;
@@ -121,7 +121,8 @@ fn check_store_credit(read: &dyn ReadBytes, order: &Order) -> Result<(), Halt> {
     while let Some(from) = next
         && let Some(earlier) = read.get::<Orders>(&from.order())?
     {
-        is_in_doubt |= earlier.disputes().any(|dispute| dispute.status.is_adverse()) || earlier.paid_in_advance() > 0;
+        is_in_doubt |=
+            earlier.disputes().any(|dispute| dispute.status.is_adverse()) || earlier.paid_in_advance() > 0;
         next = earlier.exchange_of;
     }
     if is_in_doubt {

@@ -28,5 +28,4 @@ impl Order {
             self.refunded_units(position) + owed + now < self.priced_units(line)
         })
     }
-
 }

@@ -259,7 +259,10 @@ fn payments() {
         ),
         part("outcome attempt", &answer(Outcome::Attempt(payment(), open.clone()))),
         part("outcome credited", &answer(Outcome::Credited(ORDER, open.clone()))),
-        part("order with an account", &shop::order::Order { account: Some(Box::new(account())), ..open.clone() }),
+        part(
+            "order with an account",
+            &shop::order::Order { account: Some(Box::new(account())), ..open.clone() },
+        ),
         part("refund state canceled", &RefundState::Canceled),
         part("outcome refund", &answer(Outcome::Refund(RefundId::of(ORDER, 1), open))),
         part("outcome changed", &answer(Outcome::Changed(ORDER))),
@@ -446,7 +449,10 @@ fn hosted() -> Vec<crate::Golden> {
             refund_id: RefundId::of(ORDER, 1),
             amount: shop::Money::new(5, shop::Currency::EUR),
         })),
-        event(shop::Event::Payment(Event::RefundWithheld { order_id, amount: shop::Money::new(5, shop::Currency::EUR) })),
+        event(shop::Event::Payment(Event::RefundWithheld {
+            order_id,
+            amount: shop::Money::new(5, shop::Currency::EUR),
+        })),
         event(shop::Event::Payment(Event::RefundClassified {
             order_id,
             refund_id: RefundId::of(ORDER, 1),
@@ -521,7 +527,8 @@ fn account() -> shop::payment::Account {
     use shop::payment::{Account, Credit, CreditSource, OutsideRefund};
 
     let sources = [CreditSource::Request, CreditSource::Return(1), CreditSource::Provider];
-    let credit = |source| Credit { source, purpose: Purpose { goodwill: 5, ..Purpose::default() }, returns: 2 };
+    let credit =
+        |source| Credit { source, purpose: Purpose { goodwill: 5, ..Purpose::default() }, returns: 2 };
     let answer = Some(RefundClass::Items);
     let outside = OutsideRefund { refund: 1, amount: 7, answer, used: 3, is_booked: true, has_failed: false };
     Account { credits: sources.map(credit).into(), outside: vec![outside] }

@@ -6,8 +6,8 @@ use shop::ids::{PaymentId, RefundId};
 use shop::inventory::SetStock;
 use shop::order::{CancelUnits, queries, testing};
 use shop::payment::{
-    ClassifyRefund, Dispute, DisputeStatus, Observe, ObserveDispute, PaymentStatus, Provider, RefundClass, RefundOrder,
-    Report, Source,
+    ClassifyRefund, Dispute, DisputeStatus, Observe, ObserveDispute, PaymentStatus, Provider, RefundClass,
+    RefundOrder, Report, Source,
 };
 
 use crate::Entry;
@@ -39,7 +39,13 @@ pub fn play() -> Vec<Entry> {
         provider,
         payment: Some(payment),
         payment_object: format!("obj_{payment}"),
-        dispute: Dispute { object: "dp_1".into(), status, amount: total, reason: "general".into(), respond_by: None },
+        dispute: Dispute {
+            object: "dp_1".into(),
+            status,
+            amount: total,
+            reason: "general".into(),
+            respond_by: None,
+        },
     };
     player.ok(dispute(DisputeStatus::NeedsResponse));
     player.ok(RefundOrder { order, amount: Some(10), items: Default::default() });

@@ -3,8 +3,8 @@
 //! A sweep collects hints, reads their payments again, and records what is new. Its cost follows recent changes and open
 //! payments, not the number of orders. It stores no position: the node that takes over reads further back.
 
-use std::collections::HashSet;
 use std::collections::BTreeMap;
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -85,7 +85,7 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::ClassifyRefund, async |call, (refund, body)| {
         let command = payment::ClassifyRefund { refund, class: body.value.class };
-        changed_refund(&call.execute(command, body.fingerprint).await?)
+        changed_refund(&payments::classify_refund(&call, command, body.fingerprint).await?)
     });
     api.add(op::ReversePayment, async |call, (id, body)| {
         let input = body.value.unwrap_or_default();

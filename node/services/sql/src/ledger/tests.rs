@@ -92,7 +92,7 @@ fn check(order: &Order) {
     let is_unknown = (has_failure && (is_contested || has_older_refund))
         || (order.ledger.is_empty() && order.disputes().next().is_some());
     if order.status != Status::Canceled && !order.cancel_wanted && !is_unknown {
-        assert_eq!(all.total, price(order) + order.balance().uncredited);
+        assert_eq!(all.total, price(order) + order.uncredited());
     }
     if all.total == order.totals.total && order.status != Status::Canceled {
         assert_eq!(all.tax, order.totals.tax);

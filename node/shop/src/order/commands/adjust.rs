@@ -77,7 +77,10 @@ impl AdjustmentPlan {
         let before = order.balance();
         if reason != Reason::WriteOff {
             let goodwill = self.amount - self.named.total();
-            order.credit(CreditSource::Request, Purpose { goodwill, reason: label(reason).reason, ..self.named.clone() });
+            order.credit(
+                CreditSource::Request,
+                Purpose { goodwill, reason: label(reason).reason, ..self.named.clone() },
+            );
         }
         Payout::since(&before, order)
     }
@@ -100,7 +103,11 @@ impl AdjustmentPlan {
 }
 
 fn label(reason: Reason) -> Purpose {
-    let reason = if reason == Reason::TaxCorrection { RefundReason::TaxCorrection } else { RefundReason::PriceReduction };
+    let reason = if reason == Reason::TaxCorrection {
+        RefundReason::TaxCorrection
+    } else {
+        RefundReason::PriceReduction
+    };
     Purpose { reason: Some(reason), ..Purpose::default() }
 }
 
@@ -178,7 +185,9 @@ impl AdjustOrder {
         let plan = match &self.kind {
             AdjustmentKind::PriceReduction { line, amount } => reduction(&order, &sold, *line, *amount)?,
             AdjustmentKind::TaxCorrection(proof) => tax_correction(read, &order, &sold, proof)?,
-            AdjustmentKind::WriteOff => return Ok(AdjustmentPlan { credit: order.due(), ..write_off(&order)? }),
+            AdjustmentKind::WriteOff => {
+                return Ok(AdjustmentPlan { credit: order.due(), ..write_off(&order)? });
+            }
         };
         let payout = plan.credit_to(order.to_mut(), self.kind.reason());
         Ok(AdjustmentPlan {
@@ -230,7 +239,8 @@ fn reduction(
             detail!("the price can be reduced by at most {most}", most = Money::new(most, order.currency));
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
     }
-    let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, amount))), ..Purpose::default() };
+    let named =
+        Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, amount))), ..Purpose::default() };
     Ok(AdjustmentPlan { amount, named, ..AdjustmentPlan::default() })
 }
 
@@ -308,8 +318,6 @@ impl ExemptionProof {
         Err(Rejection::at(Code::Conflict, "/vat_id", detail).into())
     }
 }
-
-
 
 fn conflict(detail: &str) -> Rejection {
     Rejection::new(Code::Conflict, detail)

@@ -90,7 +90,6 @@ impl Order {
         !self.any_shipped() && left.all(|units| units.1 == 0 || lines.contains(&units))
     }
 
-
     /// Credits units that were just taken out. With `may_end_delivery`, it adds the shipping if no parcel will leave, or the
     /// delivery of a withdrawn order of which the buyer keeps nothing.
     pub(crate) fn credit_canceled(&mut self, canceled: &mut Purpose, may_end_delivery: bool) {
@@ -107,7 +106,6 @@ impl Order {
     pub(crate) fn has_no_parcel(&self) -> bool {
         self.all_goods_shipped() && !self.any_goods_shipped()
     }
-
 
     /// Returns what canceling these units would give back.
     pub fn payout_of_canceling(&self, lines: &[(u16, u32)]) -> Payout {

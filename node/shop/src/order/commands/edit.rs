@@ -19,9 +19,9 @@ use crate::order::record::Draft;
 use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_QUANTITY, Order, Status, customer_units};
 use crate::outcome::Outcome;
 use crate::payment::{self, Payout, Provider, Purpose, RefundCause, State};
-use crate::replay::refunds as old;
 use crate::pricing::{self, Change, KeptPrice, Occasion, Replaced, Rules};
 use crate::rejection::{Halt, Rejection};
+use crate::replay::refunds as old;
 use crate::version::KEPT_PRICES_SINCE;
 use crate::{Detail, detail};
 
@@ -202,7 +202,10 @@ impl EditOrder {
         let (refunds, payout) = if order.account.is_some() {
             // The new lines have no stock yet, so they do not count as units to ship.
             let adds_goods = order.lines[before.lines.len()..].iter().any(order::Line::needs_fulfilment);
-            order.credit_canceled(&mut removed, !adds_goods && !storage::planted!("edit-keeps-unused-shipping"));
+            order.credit_canceled(
+                &mut removed,
+                !adds_goods && !storage::planted!("edit-keeps-unused-shipping"),
+            );
             let payout = Payout::since(&before.balance(), &order);
             let refunds = payout.refunds(&order);
             edit.refunds.end = (order.refunds.len() + refunds.len()) as u8;

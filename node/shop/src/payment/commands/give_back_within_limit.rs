@@ -4,8 +4,8 @@ use super::{IssueRefund, RefundOrder, RequestRefund};
 use crate::codes::Code;
 use crate::command::{Command, Execute};
 use crate::ctx::Ctx;
-use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions, EditOrder, Order};
 use crate::event::Event;
+use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions, EditOrder, Order};
 use crate::outcome::Outcome;
 use crate::payment;
 use crate::rejection::{Halt, Rejection};
@@ -80,9 +80,12 @@ impl Execute for GiveBackWithinLimit {
         // Money that waits goes back without a further request.
         let waiting = |order: &Order| if order.account.is_some() { order.balance().waiting } else { 0 };
         let promised = |order: &Order| order.refunding() + waiting(order);
-        let has_withheld = ctx.events.iter().any(|it| matches!(it, Event::Payment(payment::Event::RefundWithheld { .. })));
+        let has_withheld =
+            ctx.events.iter().any(|it| matches!(it, Event::Payment(payment::Event::RefundWithheld { .. })));
         let given_back = match &outcome {
-            Outcome::Payment(payment::Outcome::Refund(_, order) | payment::Outcome::Credited(_, order)) => promised(order),
+            Outcome::Payment(payment::Outcome::Refund(_, order) | payment::Outcome::Credited(_, order)) => {
+                promised(order)
+            }
             Outcome::Payment(payment::Outcome::Attempt(id, order))
                 if order.refunds.iter().any(|refund| refund.payment == *id) =>
             {
@@ -91,7 +94,11 @@ impl Execute for GiveBackWithinLimit {
             Outcome::Order(order::Outcome::Order(_, order))
                 if matches!(self.change, LimitedCommand::Edit(_)) =>
             {
-                order.edits.last().filter(|edit| has_withheld || !edit.refunds.is_empty()).map_or(0, |_| promised(order))
+                order
+                    .edits
+                    .last()
+                    .filter(|edit| has_withheld || !edit.refunds.is_empty())
+                    .map_or(0, |_| promised(order))
             }
             // Money that the shop no longer asks for is as gone as money that it sends.
             Outcome::Order(order::Outcome::Order(_, order))

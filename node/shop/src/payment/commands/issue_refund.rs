@@ -73,7 +73,9 @@ impl Execute for IssueRefund {
             CancelUnits { order: id, lines: self.unshipped.clone() }.execute(ctx)?;
         }
         let (restocked, rows) = match self.restock {
-            Some(true) => self.returned(&before, &plan.newly_refunded(&self.refund.items), ctx.active_version),
+            Some(true) => {
+                self.returned(&before, &plan.newly_refunded(&self.refund.items), ctx.active_version)
+            }
             Some(false) => {
                 (Vec::new(), plan.released.into_iter().map(|(row, units)| (row, -units)).collect())
             }
@@ -142,8 +144,15 @@ impl IssueRefund {
         let has_rest = rest.items != RefundItems::default() || rest.amount.is_some_and(|amount| amount > 0);
         if has_rest || self.unshipped.is_empty() {
             let request = Request::of(&after, &rest, self.reason)?;
-            plan.items = request.items(&after, &rest.items).into_iter().fold(plan.items, |sum, value| sum.plus(value).unwrap_or(sum));
-            plan.shipping += if rest.items.lines.is_empty() { rest.items.shipping } else { rest.items.shipping.max(request.label().shipping) };
+            plan.items = request
+                .items(&after, &rest.items)
+                .into_iter()
+                .fold(plan.items, |sum, value| sum.plus(value).unwrap_or(sum));
+            plan.shipping += if rest.items.lines.is_empty() {
+                rest.items.shipping
+            } else {
+                rest.items.shipping.max(request.label().shipping)
+            };
             let payout = request.credit_to(&mut after)?;
             plan.add(order, &payout, payout.withheld);
             plan.request = Some(request);
@@ -155,7 +164,12 @@ impl IssueRefund {
     }
 
     /// Changes `after` as [`CancelUnits`] would.
-    fn plan_cancellation(&self, order: &Order, after: &mut Order, plan: &mut RefundPlan) -> Result<(), Rejection> {
+    fn plan_cancellation(
+        &self,
+        order: &Order,
+        after: &mut Order,
+        plan: &mut RefundPlan,
+    ) -> Result<(), Rejection> {
         let payout = match self.take_out(order, after, plan)? {
             Some(mut canceled) => {
                 after.credit_canceled(&mut canceled, true);
@@ -208,7 +222,12 @@ impl IssueRefund {
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.
     /// `new` has the units of each line that become refunded.
-    pub(crate) fn returned(&self, order: &Order, new: &[(u16, u32)], active_version: u32) -> (Vec<(u16, u32)>, Outstanding) {
+    pub(crate) fn returned(
+        &self,
+        order: &Order,
+        new: &[(u16, u32)],
+        active_version: u32,
+    ) -> (Vec<(u16, u32)>, Outstanding) {
         let mut lines = Vec::new();
         let mut rows = Outstanding::new();
         for (&(position, named), &(_, new)) in self.refund.items.lines.iter().zip(new) {

@@ -10,7 +10,9 @@ use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::settle::{open_refund, refund_sequence, refundable};
-use crate::payment::{self, Destination, Refund, RefundCause, RefundState, manual_refunds, payment_of, queries, still_owed};
+use crate::payment::{
+    self, Destination, Refund, RefundCause, RefundState, manual_refunds, payment_of, queries, still_owed,
+};
 use crate::rejection::{Halt, Rejection};
 use crate::version::REPEATED_REFUNDS_SINCE;
 

@@ -11,7 +11,6 @@ use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::outside::adopt;
-use crate::replay::refunds::adopt::adopt_or_match;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
 use crate::payment::{
@@ -20,6 +19,7 @@ use crate::payment::{
 };
 use crate::payment::{connected, hosted, lost};
 use crate::rejection::Halt;
+use crate::replay::refunds::adopt::adopt_or_match;
 use crate::settings::settings;
 use crate::time::Timestamp;
 
@@ -368,13 +368,16 @@ impl Observer<'_> {
             Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),
             Some(_) if draft.order.account.is_none() => {
                 let fitting = Vec::from_iter((0..refunds.len()).filter(|at| fits(&refunds[*at])));
-                adopt_or_match(ctx, draft, *payment, report, &fitting, tracks_refunds)?.ok_or(Mismatch::OtherAmount)
+                adopt_or_match(ctx, draft, *payment, report, &fitting, tracks_refunds)?
+                    .ok_or(Mismatch::OtherAmount)
             }
             // The provider may have dropped the id of a refund that the shop has sent.
-            Some(_) => match refunds.iter().position(|refund| is_nameless && refund.sent.is_some() && fits(refund)) {
-                Some(position) => Ok(position),
-                None => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
-            },
+            Some(_) => {
+                match refunds.iter().position(|refund| is_nameless && refund.sent.is_some() && fits(refund)) {
+                    Some(position) => Ok(position),
+                    None => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
+                }
+            }
         })
     }
 }
@@ -515,7 +518,11 @@ fn emit_refund_change(
             let code = report.failure.clone().unwrap_or_default();
             payment::Event::RefundFailed { order_id, payment_id, refund_id, amount, code }
         }
-        RefundState::Created | RefundState::Sending | RefundState::Pending | RefundState::Unknown | RefundState::Canceled => return,
+        RefundState::Created
+        | RefundState::Sending
+        | RefundState::Pending
+        | RefundState::Unknown
+        | RefundState::Canceled => return,
     };
     ctx.emit(Event::Payment(event));
 }

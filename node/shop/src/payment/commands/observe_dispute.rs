@@ -11,8 +11,8 @@ use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::payout::{lower_unsent, release};
 use crate::payment::{self, Dispute, DisputeChanged, DisputeLosses, Loss, Mismatch, OpenDisputes, Provider};
-use crate::replay::refunds::dispute::{refund_canceled, refund_returned};
 use crate::rejection::Halt;
+use crate::replay::refunds::dispute::{refund_canceled, refund_returned};
 use crate::tables::Present;
 use crate::version::LEDGER_SINCE;
 
@@ -131,5 +131,3 @@ impl ObserveDispute {
         Ok(Outcome::Payment(payment::Outcome::Changed(order_id)))
     }
 }
-
-

@@ -34,7 +34,6 @@ impl Execute for RefundOrder {
 }
 
 impl RefundOrder {
-
     /// Returns the items. The last units of a withdrawn order bring its delivery, as far as the payments have money `left`,
     /// unless staff name an amount.
     pub(crate) fn with_delivery(&self, order: &Order, left: i64) -> Result<RefundItems, Rejection> {

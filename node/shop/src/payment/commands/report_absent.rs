@@ -100,6 +100,13 @@ impl Execute for ReportAbsent {
                     refund.state = RefundState::Created;
                     refund.updated_at = now;
                     begin_anew(&mut refund.sent);
+                    // The dashboard or a dispute may have taken its money while it could not be lowered.
+                    let amount = refund.amount;
+                    if draft.order.account.is_some() {
+                        let due = draft.order.balance().unpaid;
+                        let lowered = payment::payout::lower_unsent(ctx, &mut draft, amount, due)?;
+                        draft.order.use_outside_refunds(lowered);
+                    }
                     draft.save(ctx)?;
                     return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
                 }

@@ -39,7 +39,8 @@ impl Execute for RequestRefund {
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         let is_all = self.amount.is_none() && left == draft.order.refundable();
-        let refund = RefundOrder { order: draft.id, amount: (!is_all).then_some(amount), items: Default::default() };
+        let refund =
+            RefundOrder { order: draft.id, amount: (!is_all).then_some(amount), items: Default::default() };
         let mut request = Request::of(&draft.order, &refund, None)?;
         request.payment = Some(position);
         let earlier = draft.order.refunds.len();

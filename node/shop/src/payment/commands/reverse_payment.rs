@@ -104,11 +104,6 @@ impl ReversePayment {
     }
 }
 
-
-
-
-
-
 /// Asks for what is due, on the terms of the reversed payment.
 fn ask_again(ctx: &Ctx<'_, '_>, draft: &mut Draft, position: usize) -> Result<(), Halt> {
     // The cards would lose their value, and a later payment would not bring it back.
@@ -143,7 +138,6 @@ fn ask_again(ctx: &Ctx<'_, '_>, draft: &mut Draft, position: usize) -> Result<()
     }
     Ok(())
 }
-
 
 fn conflict(detail: impl Into<Detail>) -> Halt {
     Rejection::new(Code::Conflict, detail.into()).into()

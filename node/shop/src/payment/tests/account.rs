@@ -7,10 +7,12 @@ use crate::order::testing::{Desk, dashboard_refund};
 use crate::order::{self, AdjustOrder, AdjustmentKind, ExemptionProof, Order};
 use crate::payment::gift_card::GiftCode;
 use crate::payment::{
-    ClassifyRefund, Dispute, DisputeStatus, ObserveDispute, Provider, RefundClass, RefundOrigin, RefundReport,
-    RefundState, Report, Source,
+    ClassifyRefund, Dispute, DisputeStatus, ObserveDispute, Provider, RefundClass, RefundOrigin,
+    RefundReport, RefundState, Report, Source,
 };
-use crate::returns::{CreateReturn, Exchange, Handling, NewGiftCard, Plan, Receipt, ReturnRefund, WantedLine};
+use crate::returns::{
+    CreateReturn, Exchange, Handling, NewGiftCard, Plan, Receipt, ReturnRefund, WantedLine,
+};
 use crate::{Currency, Money, Rejection, VERSIONS};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,7 +36,9 @@ impl Bought {
     pub fn at_version(version: u32, lines: &[(&str, u32)]) -> Self {
         let mut desk = shop(IssueOn::Payment, german_tax(true));
         desk.harness.active_version = version;
-        for (name, price, category) in [("BOOK", 10_700, Some("reduced")), ("LAMP", 11_900, None), ("CUP", 2_000, None)] {
+        for (name, price, category) in
+            [("BOOK", 10_700, Some("reduced")), ("LAMP", 11_900, None), ("CUP", 2_000, None)]
+        {
             sell(&mut desk, name, price, category);
         }
         let id = buy(&mut desk, to_berlin(lines));
@@ -74,9 +78,15 @@ impl Bought {
     pub fn dispute(&mut self, amount: i64, status: DisputeStatus) {
         let payment = self.payment();
         let amount = Money::new(amount, Currency::EUR);
-        let dispute = Dispute { object: "dp_1".into(), status, amount, reason: "general".into(), respond_by: None };
+        let dispute =
+            Dispute { object: "dp_1".into(), status, amount, reason: "general".into(), respond_by: None };
         let payment_object = format!("obj_{payment}");
-        self.desk.harness.ok(ObserveDispute { provider: Provider::Sandbox, payment: Some(payment), payment_object, dispute });
+        self.desk.harness.ok(ObserveDispute {
+            provider: Provider::Sandbox,
+            payment: Some(payment),
+            payment_object,
+            dispute,
+        });
     }
 
     /// Takes back one unit of a line, and returns the preview that it was entered with.

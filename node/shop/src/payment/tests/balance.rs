@@ -6,7 +6,7 @@ use super::account::{Bought, Way};
 use crate::actor::Caller;
 use crate::ids::RefundId;
 use crate::invoice::tests::goodwill;
-use crate::order::testing::{Desk, dashboard_refund, edit, lines, refund, refund_report};
+use crate::order::testing::{Desk, dashboard_refund, edit, fence, lines, refund, refund_report};
 use crate::order::{CancelOrder, CancelUnits, PlaceOrder};
 use crate::payment::DisputeStatus::{Lost, NeedsResponse, WarningNeedsResponse, Won};
 use crate::payment::RefundClass::{Goodwill, Items};
@@ -47,7 +47,10 @@ fn one_refund_in_the_dashboard_pays_for_two_returns() {
             assert_eq!(plan.refund(), if returned == 2 { 2_000 } else { 0 });
             assert_eq!(plan.waiting, if returned < answered_after { 2_000 } else { 0 });
         }
-        assert_eq!((bought.order().refunding(), bought.invoiced(), is_listed(&bought)), (6_000, 4_490, false));
+        assert_eq!(
+            (bought.order().refunding(), bought.invoiced(), is_listed(&bought)),
+            (6_000, 4_490, false)
+        );
     }
 }
 
@@ -66,7 +69,7 @@ fn goodwill_in_the_dashboard_has_no_credit_note_until_it_is_explained_and_then_f
     let mut bought = five_cups().ship(&[]);
     let outside = bought.hear(2_000);
     let balance = bought.order().balance();
-    assert_eq!((bought.invoiced(), balance.unexplained, balance.uncredited), (10_490, 2_000, 2_000));
+    assert_eq!((bought.invoiced(), balance.unexplained, bought.order().uncredited()), (10_490, 2_000, 2_000));
     assert!(bought.order().is_paid());
     bought.take_back(0, Way::Card).unwrap();
     bought.answer(outside, Goodwill);
@@ -117,6 +120,20 @@ fn an_amount_that_waits_is_credited_without_a_refund() {
 }
 
 #[test]
+fn a_refund_that_proves_absent_is_sent_again_only_within_the_balance() {
+    let mut bought = five_cups();
+    bought.desk.harness.ok(CancelUnits { order: bought.id, lines: vec![(0, 1)] });
+    let call = payment::Call { payment: bought.payment(), operation: Operation::Refund, sequence: 1 };
+    bought.desk.send(call.payment, call.operation, call.sequence);
+    bought.desk.harness.ok(payment::ReportKeptError { fence: fence(), call });
+    bought.hear(500);
+    bought.desk.harness.pass_millis(payment::ABSENT_CERTAIN_MILLIS);
+    bought.desk.harness.ok(payment::ReportAbsent { fence: fence(), call });
+    assert_eq!(refunds(&bought), [(0, Canceled), (500, Succeeded), (1_500, Created)]);
+    assert_eq!(bought.order().balance().waiting, 500);
+}
+
+#[test]
 fn a_refund_in_the_dashboard_lowers_what_is_not_sent_yet() {
     for is_sent in [false, true] {
         let mut bought = five_cups();
@@ -133,7 +150,7 @@ fn a_refund_in_the_dashboard_lowers_what_is_not_sent_yet() {
     bought.desk.send(bought.payment(), Operation::Refund, 1);
     bought.hear(2_000);
     assert_eq!(refunds(&bought), [(2_000, Sending), (2_000, Succeeded)]);
-    assert_eq!(bought.order().balance().uncredited, 2_000);
+    assert_eq!(bought.order().uncredited(), 2_000);
 }
 
 #[test]
@@ -182,7 +199,7 @@ fn goodwill_in_the_dashboard_beyond_the_first_order_comes_off_its_exchange() {
     bought.answer(outside, Goodwill);
     let new = bought.order().returns[0].settlement.as_ref().unwrap().exchange.unwrap();
     assert_eq!(bought.desk.order(new).refunding(), 510);
-    assert_eq!((bought.order().refunding(), bought.order().balance().uncredited), (2_490, 0));
+    assert_eq!((bought.order().refunding(), bought.order().uncredited()), (2_490, 0));
 }
 
 #[test]

@@ -13,8 +13,8 @@ use crate::ledger::{self, Standing, Subject};
 use crate::order::testing::{dashboard_refund, edit, refund};
 use crate::order::{AdjustOrder, AdjustmentKind, CancelOrder};
 use crate::payment::{
-    DisputeStatus, MarkRefundSent, Operation, Purpose, RefundClass, RefundOrigin, RefundReport, RefundState, RefundStatus,
-    Step, next_step, still_owed,
+    DisputeStatus, MarkRefundSent, Operation, Purpose, RefundClass, RefundOrigin, RefundReport, RefundState,
+    RefundStatus, Step, next_step, still_owed,
 };
 
 /// The books and the lamp have shipped, and so have two of four cups.
@@ -40,7 +40,9 @@ enum Action {
     Send(bool),
     /// A refund fails after it has succeeded.
     Fail(usize),
-    Retry { by_transfer: bool },
+    Retry {
+        by_transfer: bool,
+    },
     /// Only for the conversion of older orders.
     Swap,
 }
@@ -109,7 +111,9 @@ impl World {
     /// Returns all that the buyer has had, in whichever way.
     fn received(&self) -> i64 {
         let elsewhere = self.bought.order().refunds.into_iter().filter(|refund| refund.destination.is_some());
-        self.refunded_at_provider() + self.taken_by_bank() + elsewhere.map(|refund| refund.amount).sum::<i64>()
+        self.refunded_at_provider()
+            + self.taken_by_bank()
+            + elsewhere.map(|refund| refund.amount).sum::<i64>()
     }
 
     /// Returns what the buyer is owed in all. A full refund in the dashboard credits everything.
@@ -144,7 +148,11 @@ impl World {
         let after = self.received();
         // The old rules did pay twice.
         let is_old = self.bought.order().account.is_none();
-        assert!(is_old || after <= before || after <= self.entitled(), "{after} went back for credits of {}", self.credits);
+        assert!(
+            is_old || after <= before || after <= self.entitled(),
+            "{after} went back for credits of {}",
+            self.credits
+        );
     }
 
     fn adjust(&mut self, command: AdjustOrder) {
@@ -191,12 +199,14 @@ impl World {
             }
             Action::CorrectTax => self.adjust(self.bought.tax_correction()),
             Action::CancelExchange => {
-                for order in order.returns.iter().filter_map(|one| one.settlement.as_ref()?.exchange).take(1) {
+                for order in order.returns.iter().filter_map(|one| one.settlement.as_ref()?.exchange).take(1)
+                {
                     _ = self.bought.desk.harness.run(CancelOrder { order, caller: Caller::Staff });
                 }
             }
             Action::Dashboard(amount, class) if amount <= self.left_at_provider() => {
-                let report = dashboard_refund(self.bought.payment(), &format!("re_{}", self.made.len()), amount);
+                let report =
+                    dashboard_refund(self.bought.payment(), &format!("re_{}", self.made.len()), amount);
                 self.made.push(Made { report, class: Some(class), is_heard: false, is_answered: false });
             }
             Action::OpenDispute(amount) if self.dispute.is_none() && self.left_at_provider() > 0 => {
@@ -226,8 +236,13 @@ impl World {
                 }
             }
             Action::Retry { by_transfer: true } => self.give(|world| {
-                if let Some(at) = order.refunds.iter().rposition(|refund| refund.state == RefundState::Failed) {
-                    _ = world.bought.desk.harness.run(MarkRefundSent { refund: RefundId::of(id, at as u8 + 1) });
+                if let Some(at) = order.refunds.iter().rposition(|refund| refund.state == RefundState::Failed)
+                {
+                    _ = world
+                        .bought
+                        .desk
+                        .harness
+                        .run(MarkRefundSent { refund: RefundId::of(id, at as u8 + 1) });
                 }
             }),
             Action::Swap => _ = self.bought.desk.harness.run(edit(id, &[("LAMP", 1)], &[(2, 1)])),
@@ -259,7 +274,8 @@ impl World {
             return self.bought.desk.refuse(call.payment, Operation::Refund, call.sequence);
         }
         let object = format!("re_{}", self.made.len());
-        let report = RefundReport { refund: Some(refund), ..dashboard_refund(call.payment, &object, amount.amount) };
+        let report =
+            RefundReport { refund: Some(refund), ..dashboard_refund(call.payment, &object, amount.amount) };
         self.bought.report(&report);
         self.made.push(Made { report, class: None, is_heard: true, is_answered: true });
     }
@@ -303,7 +319,7 @@ proptest::proptest! {
         // The bank's part of the excess is a loss in the ledger, and the dashboard's is shown.
         let loss = TOTAL - world.entitled() - world.bought.invoiced();
         assert!((0..=world.taken_by_bank()).contains(&loss), "{loss} are lost");
-        assert_eq!(excess, loss + balance.uncredited);
+        assert_eq!(excess, loss + order.uncredited());
     }
 
     #[test]

@@ -3,16 +3,16 @@
 use storage::Read;
 
 use super::ordered;
+use crate::VERSIONS;
+use crate::actor::Caller;
 use crate::ids::{PaymentId, RefundId};
 use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, report};
 use crate::payment::RefundState::{self, Created};
 use crate::payment::{
-    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, RefundStatus, Report, RequestRefund,
-    ResolveUnmatched, Source, has_failed_refund, queries,
+    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
+    RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
-use crate::actor::Caller;
-use crate::VERSIONS;
 
 /// Returns a payment of 19.98.
 fn paid() -> (Desk, PaymentId) {

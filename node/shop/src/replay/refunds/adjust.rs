@@ -89,9 +89,7 @@ impl AdjustOrder {
         let sold = ledger::without_gift_cards(order, ledger::balance(&ledger::entries(order)));
         let mut plan = match &self.kind {
             AdjustmentKind::PriceReduction { line, amount } => reduction(order, &sold, *line, *amount)?,
-            AdjustmentKind::TaxCorrection(proof) => {
-                correction(read, order, &sold, proof, active_version)?
-            }
+            AdjustmentKind::TaxCorrection(proof) => correction(read, order, &sold, proof, active_version)?,
             AdjustmentKind::WriteOff => Plan::of(order::write_off(order)?),
         };
         let mut payments = Refundable::of(order, LEDGER_SINCE).by_amount();
@@ -116,15 +114,9 @@ impl AdjustOrder {
             ..plan
         })
     }
-
 }
 
-fn reduction(
-    order: &Order,
-    sold: &[Posting],
-    line: Option<u16>,
-    entered: i64,
-) -> Result<Plan, Rejection> {
+fn reduction(order: &Order, sold: &[Posting], line: Option<u16>, entered: i64) -> Result<Plan, Rejection> {
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));
     // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction. If the tax was
     // corrected since, only its net amount is left to move to the line.
@@ -158,13 +150,7 @@ fn reduction(
     let off = amount - (assigned - goodwill(sold)).max(0);
     let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, off))), ..Purpose::default() };
     let refunded_before = entered_refund.map_or(0, |refund| refund.tax + refund.paid);
-    Ok(Plan {
-        amount: entered,
-        refunded_before,
-        entered_refund,
-        named,
-        ..Plan::default()
-    })
+    Ok(Plan { amount: entered, refunded_before, entered_refund, named, ..Plan::default() })
 }
 
 fn correction(
@@ -204,4 +190,3 @@ fn is_goodwill(posting: &Posting) -> bool {
 fn goodwill(sold: &[Posting]) -> i64 {
     sold.iter().filter(|posting| is_goodwill(posting)).map(|posting| -posting.total()).sum()
 }
-

@@ -4,22 +4,22 @@
 //! The provider does not say what a refund was for. So a lost refund of 9.99 for one tea comes back as goodwill. When staff
 //! cancel that tea again, it is *assigned*: a refund that names the tea replaces it, and no money is sent.
 
+use super::refundable::Unassigned;
+use super::repetition::{self, Repeat};
+use super::settle::refundable_of_all;
+use super::{Refundable, classification, record_purpose};
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{PaymentId, RefundId};
 use crate::money::Money;
 use crate::order::Order;
 use crate::order::record::Draft;
-use super::settle::refundable_of_all;
-use super::{Refundable, classification, record_purpose};
 use crate::payment::Purpose;
 use crate::payment::outside::{is_adoptable, left_at_provider};
-use super::refundable::Unassigned;
-use super::repetition::{self, Repeat};
 use crate::payment::settle::{append, check_room, give_back, refundable};
 use crate::payment::{
-    self, Classification, Refund, RefundCause, RefundClass, RefundOrigin,
-    RefundReason, RefundReport, RefundState,
+    self, Classification, Refund, RefundCause, RefundClass, RefundOrigin, RefundReason, RefundReport,
+    RefundState,
 };
 use crate::rejection::Halt;
 use crate::version::PAYMENT_CORRECTIONS_SINCE;
@@ -90,7 +90,6 @@ impl Order {
     }
 }
 
-
 /// Returns the position of a refund that the order does not know by its id. `fitting` are the open refunds of its amount.
 pub(crate) fn adopt_or_match(
     ctx: &mut Ctx<'_, '_>,
@@ -104,9 +103,11 @@ pub(crate) fn adopt_or_match(
     // Staff have entered it again before the shop learned of it, or the provider has dropped our id.
     let is_nameless = !tracks_refunds && report.refund.is_none();
     // A refund that was sent may still succeed, unless the payment cannot cover both.
-    let covers_only_one =
-        has_corrections && left_at_provider(&draft.order, payment) - report.amount.amount < report.amount.amount;
-    let is_repeated = |at: &&usize| draft.order.refunds[**at].state == RefundState::Created || is_nameless || covers_only_one;
+    let covers_only_one = has_corrections
+        && left_at_provider(&draft.order, payment) - report.amount.amount < report.amount.amount;
+    let is_repeated = |at: &&usize| {
+        draft.order.refunds[**at].state == RefundState::Created || is_nameless || covers_only_one
+    };
     if let Some(&position) = fitting.iter().find(is_repeated) {
         let refund = &mut draft.order.refunds[position];
         // Otherwise it may be the shop's own refund without its id.

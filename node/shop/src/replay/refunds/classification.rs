@@ -5,16 +5,15 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::settle::owed_for;
+use super::tax_correction;
 use crate::ids::PaymentId;
 use crate::ledger::Subject;
 use crate::order::Order;
 use crate::order::record::Draft;
-use super::settle::owed_for;
-use super::tax_correction;
 use crate::payment::settle::{append, check_room};
 use crate::payment::{Purpose, Refund, RefundCause, RefundClass, RefundOrigin, RefundState};
 use crate::{Code, Ctx, Halt, Rejection, detail};
-
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Classification {

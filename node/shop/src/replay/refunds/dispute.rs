@@ -51,4 +51,3 @@ pub(crate) fn refund_returned(ctx: &mut Ctx<'_, '_>, id: OrderId, regained: i64)
     }
     Ok(())
 }
-

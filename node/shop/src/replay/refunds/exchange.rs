@@ -20,7 +20,12 @@ struct Share {
 }
 
 /// Refunds `amount` minor units of the order `new` on the first order, and stores that. Returns whether it could.
-pub(crate) fn pass_back(ctx: &mut Ctx<'_, '_>, mut first: Draft, new: OrderId, amount: i64) -> Result<bool, Halt> {
+pub(crate) fn pass_back(
+    ctx: &mut Ctx<'_, '_>,
+    mut first: Draft,
+    new: OrderId,
+    amount: i64,
+) -> Result<bool, Halt> {
     let Some(shares) = lower(&mut first.order, new, amount) else { return Ok(false) };
     for share in shares {
         let mut moved =
@@ -41,7 +46,12 @@ pub(crate) fn pass_back(ctx: &mut Ctx<'_, '_>, mut first: Draft, new: OrderId, a
 }
 
 /// Returns the position of each payment that [`pass_back`] would refund, and the minor units.
-pub(crate) fn plan(first: &mut Order, new: OrderId, amount: i64, active_version: u32) -> Option<Vec<(usize, i64)>> {
+pub(crate) fn plan(
+    first: &mut Order,
+    new: OrderId,
+    amount: i64,
+    active_version: u32,
+) -> Option<Vec<(usize, i64)>> {
     let shares = lower(first, new, amount)?;
     let mut adopted = Refundable::of(first, active_version);
     let mut found = Vec::new();
@@ -107,4 +117,3 @@ fn lower(first: &mut Order, new: OrderId, mut owed: i64) -> Option<Vec<Share>> {
     }
     (first.refunds.len() + shares.len() <= MAX_REFUNDS).then_some(shares)
 }
-

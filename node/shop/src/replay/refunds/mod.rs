@@ -35,4 +35,3 @@ pub(crate) fn record_purpose(ctx: &Ctx<'_, '_>, order: &mut Order, first: usize,
         }
     }
 }
-

@@ -4,9 +4,7 @@ use super::repetition::owed_after;
 use super::standing::with_debts;
 use crate::ledger::Standing;
 use crate::order::Order;
-use crate::payment::{
-    Account, Attempt, Credit, CreditSource, OutsideRefund, Purpose, Refund, RefundState,
-};
+use crate::payment::{Account, Attempt, Credit, CreditSource, OutsideRefund, Purpose, Refund, RefundState};
 
 pub(crate) fn account(order: &Order) -> Account {
     if order.refunds.is_empty() && order.reductions_of_due().next().is_none() && order.edits.is_empty() {
@@ -21,7 +19,8 @@ pub(crate) fn account(order: &Order) -> Account {
     let mut credits = Vec::from_iter(credits(&whole));
     // Where a buyer is owed money in spite of a lost dispute, the loss must not pay that debt now.
     let is_owed = owed_after(order, Attempt::lost).iter().any(|debt| debt.total() > 0);
-    let standing = if is_owed { Standing::of_version_11(order) } else { Standing::after(&whole, whole.refunding()) };
+    let standing =
+        if is_owed { Standing::of_version_11(order) } else { Standing::after(&whole, whole.refunding()) };
     let settlements = order.returns.iter().filter_map(|one| one.settlement.as_ref());
     let withheld: i64 = settlements.map(|settlement| settlement.withheld.total()).sum();
     let in_advance: i64 = outside.iter().map(OutsideRefund::unused).sum();
@@ -37,7 +36,8 @@ pub(crate) fn account(order: &Order) -> Account {
 
 /// Returns the items of the refunds, returns and adjustments. Of a failed refund, only its restocked units count.
 pub(crate) fn credits(order: &Order) -> impl Iterator<Item = Credit> {
-    let settlements = || (0..=u8::MAX).zip(&order.returns).filter_map(|(at, one)| Some((at, one.settlement.as_ref()?)));
+    let settlements =
+        || (0..=u8::MAX).zip(&order.returns).filter_map(|(at, one)| Some((at, one.settlement.as_ref()?)));
     let of_refunds = (0..=u8::MAX).zip(&order.refunds).filter_map(move |(at, refund)| {
         let purpose = refund.purpose.as_ref()?;
         let purpose = match refund.state {
@@ -69,5 +69,12 @@ fn outside_refund((at, refund): (u8, &Refund)) -> Option<OutsideRefund> {
         None if refund.is_unassigned() => (refund.amount - refund.corrected_tax, None),
         None => return None,
     };
-    (amount > 0).then_some(OutsideRefund { refund: at, amount, answer, used: 0, is_booked: true, has_failed: false })
+    (amount > 0).then_some(OutsideRefund {
+        refund: at,
+        amount,
+        answer,
+        used: 0,
+        is_booked: true,
+        has_failed: false,
+    })
 }

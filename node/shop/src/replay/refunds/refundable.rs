@@ -1,9 +1,9 @@
 //! Tells where refunds would go, without opening them.
 
+use super::classification;
+use super::tax_correction::{self, CorrectedRates};
 use crate::order::Order;
 use crate::payment::settle::{refund_sequence, refundable_of};
-use super::tax_correction::{self, CorrectedRates};
-use super::classification;
 use crate::payment::{CurrencyRule, Provider, Purpose};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
@@ -33,7 +33,6 @@ pub(crate) struct Unassigned {
     /// An index of `payments`.
     payment: usize,
 }
-
 
 impl Refundable {
     pub fn of(order: &Order, active_version: u32) -> Self {

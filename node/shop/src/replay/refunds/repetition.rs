@@ -99,7 +99,6 @@ pub(crate) fn record(order: &mut Order, first: usize, how: Repeat) {
     }
 }
 
-
 /// Connects the shop's refunds from position `first` on with failed ones from the provider's dashboard, whose items are
 /// unknown. A refund for items repeats one of its amount. After a retry by amount, the failed one waits for its items again.
 pub(crate) fn repeat_unexplained(order: &mut Order, first: usize) {
@@ -148,11 +147,9 @@ fn not_repeated(order: &Order) -> Vec<Purpose> {
     debts
 }
 
-
 fn whole(refund: &Refund) -> Purpose {
     refund.purpose.clone().unwrap_or_default().take(refund.amount + refund.deducted())
 }
-
 
 fn is_same(one: &RefundedLine, other: &RefundedLine) -> bool {
     (one.line, one.is_removed) == (other.line, other.is_removed)

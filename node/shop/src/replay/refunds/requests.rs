@@ -11,14 +11,18 @@ use crate::order::record::Draft;
 use crate::order::{CancelUnits, Order};
 use crate::payment::settle::{give_back, refundable};
 use crate::payment::{
-    self, Classification, ClassifyRefund, IssueRefund, Purpose, RefundCause, RefundClass, RefundItems, RefundOrder,
-    RefundPlan, RefundReason, RequestRefund, has_failed_refund, value_of,
+    self, Classification, ClassifyRefund, IssueRefund, Purpose, RefundCause, RefundClass, RefundItems,
+    RefundOrder, RefundPlan, RefundReason, RequestRefund, has_failed_refund, value_of,
 };
 use crate::version::PAYMENT_CORRECTIONS_SINCE;
 use crate::{Code, Ctx, Detail, Halt, Money, Outcome, Rejection, detail};
 
 impl RefundOrder {
-    pub(crate) fn issue_without_account(&self, ctx: &mut Ctx<'_, '_>, reason: Option<RefundReason>) -> Result<Outcome, Halt> {
+    pub(crate) fn issue_without_account(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        reason: Option<RefundReason>,
+    ) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         let left = refundable_of_all(&draft);
         let first = draft.order.refunds.len();
@@ -59,11 +63,15 @@ impl RefundOrder {
         let (id, order) = draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Refund(RefundId::of(id, order.refunds.len() as u8), order)))
     }
-
 }
 
 impl RequestRefund {
-    pub(crate) fn execute_without_account(&self, ctx: &mut Ctx<'_, '_>, mut draft: Draft, position: usize) -> Result<Outcome, Halt> {
+    pub(crate) fn execute_without_account(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        mut draft: Draft,
+        position: usize,
+    ) -> Result<Outcome, Halt> {
         if self.amount.is_some_and(|amount| draft.order.has_unassigned_refund(amount)) {
             return payment::RefundOrder { order: draft.id, amount: self.amount, items: Default::default() }
                 .execute(ctx);
@@ -90,11 +98,14 @@ impl RequestRefund {
             None => Outcome::Done,
         })
     }
-
 }
 
 impl ClassifyRefund {
-    pub(crate) fn execute_without_account(&self, ctx: &mut Ctx<'_, '_>, mut draft: Draft) -> Result<Outcome, Halt> {
+    pub(crate) fn execute_without_account(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        mut draft: Draft,
+    ) -> Result<Outcome, Halt> {
         let position = usize::from(self.refund.ordinal()).wrapping_sub(1);
         let Some(refund) = draft.order.refunds.get_mut(position) else {
             return Err(Rejection::new(Code::NotFound, format!("there is no refund {}", self.refund)).into());
@@ -111,7 +122,6 @@ impl ClassifyRefund {
         }
         Ok(Outcome::Payment(payment::Outcome::Refund(self.refund, draft.save(ctx)?.1)))
     }
-
 }
 
 impl IssueRefund {
@@ -156,7 +166,11 @@ impl IssueRefund {
     }
 
     /// Returns what the command would do to this order.
-    pub(crate) fn plan_without_account(&self, order: &Order, active_version: u32) -> Result<RefundPlan, Rejection> {
+    pub(crate) fn plan_without_account(
+        &self,
+        order: &Order,
+        active_version: u32,
+    ) -> Result<RefundPlan, Rejection> {
         let RefundOrder { amount, items, .. } = &self.refund;
         let money = |minor| Money::new(minor, order.currency);
         let wrong = |detail: Detail| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
@@ -166,12 +180,11 @@ impl IssueRefund {
         let mut plan = RefundPlan::default();
         let mut after = order.clone();
         if !self.unshipped.is_empty() {
-            let owed = match self.plan_cancellation_without_account(order, &mut after, active_version, &mut plan)? {
-                Some(units) => {
-                    payments.after_assigning(owed_for(&after, &units, active_version), &units)
-                }
-                None => order.refundable(),
-            };
+            let owed =
+                match self.plan_cancellation_without_account(order, &mut after, active_version, &mut plan)? {
+                    Some(units) => payments.after_assigning(owed_for(&after, &units, active_version), &units),
+                    None => order.refundable(),
+                };
             payments.take(owed);
         }
         let mut items = self.refund.with_delivery(&after, payments.left())?;
@@ -248,5 +261,4 @@ impl Purpose {
             None => Some(Self::default()),
         }
     }
-
 }

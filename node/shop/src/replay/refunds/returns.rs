@@ -73,7 +73,6 @@ impl Plan {
             Purpose { lines, shipping, reason: Some(RefundReason::Returned), ..Purpose::default() };
         matches
     }
-
 }
 
 impl ReturnRefund {

@@ -101,4 +101,3 @@ fn lower_written_off(order: &mut Order, mut amount: i64) {
         amount -= part;
     }
 }
-

@@ -5,7 +5,9 @@ use super::{Refundable, assign, record_purpose};
 use crate::ledger::Reason;
 use crate::order::record::Draft;
 use crate::order::{Adjustment, Line, Order, Status};
-use crate::payment::settle::{ask_for_less, give_back, not_returned, open_refund, refund_sequence, refundable};
+use crate::payment::settle::{
+    ask_for_less, give_back, not_returned, open_refund, refund_sequence, refundable,
+};
 use crate::payment::{Attempt, Destination, Provider, Purpose, Refund, RefundCause, RefundState};
 use crate::pricing::Occasion;
 use crate::version::{REFUND_PURPOSE_SINCE, REQUOTE_SINCE};
@@ -28,7 +30,11 @@ pub(crate) fn refund_canceled_order(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) ->
     Ok(())
 }
 
-pub(crate) fn refund_canceled_units(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, mut units: Purpose) -> Result<(), Halt> {
+pub(crate) fn refund_canceled_units(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    mut units: Purpose,
+) -> Result<(), Halt> {
     let order = &mut draft.order;
     order.cancel_delivery(&mut units);
     units.shipping = units.shipping.max(order.unused_shipping());
@@ -38,7 +44,11 @@ pub(crate) fn refund_canceled_units(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, mu
 }
 
 /// Adds the shipping to the units that an edit has removed, and returns the refunds that [`settle_lower_total`] will open.
-pub(crate) fn plan_edit(order: &mut Order, removed: &mut Purpose, occasion: Occasion) -> Vec<(Provider, i64)> {
+pub(crate) fn plan_edit(
+    order: &mut Order,
+    removed: &mut Purpose,
+    occasion: Occasion,
+) -> Vec<(Provider, i64)> {
     let Occasion { now, active_version, .. } = occasion;
     let added = &order.lines[order.edits.last().map_or(0, |edit| usize::from(edit.added.start))..];
     // The new lines have no stock yet, so they do not count as units to ship.
@@ -166,7 +176,9 @@ fn refunded_by_itself(order: &Order) -> i64 {
 /// Returns the minor units that are not paid, with what is written off.
 pub(crate) fn unpaid(order: &Order) -> i64 {
     let written_off: i64 = order.edits.iter().map(|edit| edit.written_off).sum();
-    order.totals.total + written_off - credited(order) - order.attempts.iter().map(Attempt::settled).sum::<i64>()
+    order.totals.total + written_off
+        - credited(order)
+        - order.attempts.iter().map(Attempt::settled).sum::<i64>()
 }
 
 /// Returns the minor units by which returns and adjustments have lowered what was due.
@@ -222,5 +234,4 @@ impl Order {
             0
         }
     }
-
 }

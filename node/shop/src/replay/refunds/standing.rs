@@ -65,4 +65,3 @@ fn with_owed_refunds(order: &Order) -> Cow<'_, Order> {
     }
     Cow::Owned(order)
 }
-

@@ -4,11 +4,11 @@
 //! correction sends that much less, and only 100.00 are left to pay for items. With several rates, a refund that nobody has
 //! classified gets the order's average rate, as goodwill does. It still finds its items, by their price with tax.
 
+use super::adopt::assign_matching;
+use super::{Refundable, classification};
 use crate::ledger::{self, Posting, Subject};
 use crate::order::Order;
 use crate::order::record::Draft;
-use super::adopt::assign_matching;
-use super::{Refundable, classification};
 use crate::payment::{Purpose, Refund, RefundCause};
 use crate::pricing::half_up;
 use crate::{Ctx, Halt};

@@ -742,4 +742,3 @@ fn a_sent_refund_that_may_still_succeed_does_not_take_one_of_its_amount() {
     hear(&mut desk, payment, None, "re_other", 999);
     check(&desk, payment, &[(999, Sending), (999, Succeeded)], 0);
 }
-
