@@ -29,6 +29,8 @@ pub const ORDER_FILTERS: Arguments = arguments! {
     --refund_failed: bool [Sends("failed")] => "refund",
     /// Only orders with a refund that staff must send, because the payment was manual
     --refund_to_send: bool [Excludes(&["refund_failed"]), Sends("to_send")] => "refund",
+    /// Only orders whose money waits for a dispute, or that have a refund to classify
+    --refund_waiting: bool [Excludes(&["refund_failed", "refund_to_send"]), Sends("waiting")] => "refund",
     /// Only orders with at least this total, e.g. 100EUR
     --min_total "MONEY": Option<Money> = amount::parse => "total[gte]",
     /// Only orders with at most this total, e.g. 12.50EUR

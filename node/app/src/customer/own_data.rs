@@ -13,6 +13,7 @@ pub(super) fn order(id: OrderId, order: &Order) -> OrderView {
     // The balance and its warnings are questions for staff.
     let mut view =
         OrderView { balance: None, warnings: WarningView::all(id, order), ..OrderView::for_staff(id, order) };
+    view.refunds.iter_mut().for_each(|refund| refund.goodwill_sends = None);
     view.lines.iter_mut().filter_map(|line| line.recipient.as_mut()).for_each(hide);
     view
 }

@@ -1,6 +1,7 @@
 //! Finds what needs an operator's attention. It combines the nodes' reports with the state, and stores nothing.
 
 mod alerts;
+mod balances;
 mod config;
 mod connections;
 mod guard;
@@ -85,6 +86,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(app.read_now(|view| Ok(store_api::find(app, view)?))?.value);
     findings.extend(private_files::find(app).await?);
     findings.extend(held_orders::find(app).await?);
+    findings.extend(app.read_local(|view| Ok(balances::find(view)?)).await?.value);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);
     }

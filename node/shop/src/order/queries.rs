@@ -12,7 +12,7 @@ use crate::inventory;
 use crate::order::{Order, Orders, OrdersByCustomer, OrdersByStatus, Status};
 use crate::pagination::Found;
 use crate::payment::queries::{failed_refunds_are_indexed, pick};
-use crate::payment::{FailedRefunds, RefundsToSend, has_failed_refund};
+use crate::payment::{FailedRefunds, RefundsToSend, WaitingBalances, has_failed_refund};
 use crate::sms::{Message, Messages};
 use crate::time::Timestamp;
 
@@ -24,6 +24,8 @@ pub struct Filter {
     pub refund_failed: bool,
     /// Only orders with a refund that staff have to send.
     pub refund_to_send: bool,
+    /// Only orders whose money waits for an answer by staff, or for the end of a dispute.
+    pub refund_waiting: bool,
     /// Placed at this time or later.
     pub from: Option<Timestamp>,
     /// Placed before this time.
@@ -69,10 +71,16 @@ pub fn list(
     if filter.refund_failed {
         return with_failed_refunds(read, filter, after, limit);
     }
+    let has_status = |order: &Order| filter.status.is_none_or(|status| order.status == status);
+    if filter.refund_waiting {
+        let listed =
+            read.scan(filter.span::<WaitingBalances>(after, |id| id)).map(|entry| load(read, entry?.0));
+        return pick(listed, limit, has_status);
+    }
     if filter.refund_to_send {
         let listed =
             read.scan(filter.span::<RefundsToSend>(after, |id| id)).map(|entry| load(read, entry?.0));
-        return pick(listed, limit, |order| filter.status.is_none_or(|status| order.status == status));
+        return pick(listed, limit, has_status);
     }
     let Some(status) = filter.status else {
         return Found::of(read.scan(filter.span::<Orders>(after, |id| id)), limit);

@@ -130,6 +130,16 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "`shopctl order list --refund-failed` lists the orders. Retry a refund with the command that `shopctl order get` shows, or transfer the money and run `shopctl payment mark-refunded`.",
     ),
     page(
+        "refund_not_assigned",
+        "A refund was made at the payment provider, and the shop does not know what for",
+        "Until you say, it has no credit note, and the shop gives back only what it owes either way. Run `shopctl payment classify-refund REFUND items` if it was for a return, a cancellation or a price reduction that is or will be entered. With `goodwill`, it comes on top, and the money that waits is sent. `shopctl order list --refund-waiting` lists the orders.",
+    ),
+    page(
+        "money_waits",
+        "A refund waits for the end of a dispute",
+        "The bank holds the money. If you win the dispute, the shop sends the refund. If you lose it, the customer has the money already. Do not refund it in another way meanwhile.",
+    ),
+    page(
         "refund_waits",
         "A payment provider has not accepted a refund after 15 minutes",
         "The shop keeps trying, and `shopctl logs --order NUMBER` shows the cause. Do not refund the money in another way meanwhile, or the customer may get it twice.",

@@ -20,7 +20,7 @@ pub struct OrdersQuery {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
     /// `to_ship`: open orders with units that may be shipped now. `unpaid`: orders whose money has not been captured.
-    /// `payment_problems`: orders with an open dispute, an ended authorization, or a refund that failed or must be sent.
+    /// `payment_problems`: orders with an open dispute, an ended authorization, or a refund that failed, waits or must be sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(inline)]
     pub view: Option<OrdersView>,
@@ -31,6 +31,8 @@ pub struct OrdersQuery {
     /// builds its index, a page may be short or empty and still have a `next_cursor`.
     ///
     /// `to_send`: returns only orders with a refund of a manual payment that staff have not recorded as sent.
+    ///
+    /// `waiting`: returns only orders whose money waits for a dispute, or that have a refund to classify.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(inline)]
     pub refund: Option<RefundFilter>,
@@ -121,6 +123,7 @@ impl OrdersQuery {
             status: self.status,
             refund_failed,
             refund_to_send,
+            refund_waiting: self.refund == Some(RefundFilter::Waiting),
             from: self.from,
             until: self.until,
             newest_first,
@@ -174,6 +177,7 @@ pub enum OrdersView {
 pub enum RefundFilter {
     Failed,
     ToSend,
+    Waiting,
 }
 
 /// The query of `GET /store/v1/me/orders`.

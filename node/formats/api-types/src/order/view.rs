@@ -161,6 +161,12 @@ impl OrderView {
     pub fn with_balance(id: OrderId, order: &Order) -> Self {
         let mut view = Self { balance: BalanceView::of(order), ..Self::of(id, order) };
         view.warnings.extend(WarningView::of_balance(id, order));
+        for (position, refund) in view.refunds.iter_mut().enumerate() {
+            if refund.unassigned || refund.class.is_some() {
+                let amount = order.payout_of_goodwill(position).refunded();
+                refund.goodwill_sends = (amount > 0).then(|| Money::new(amount, order.currency));
+            }
+        }
         view
     }
 

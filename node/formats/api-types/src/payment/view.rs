@@ -238,6 +238,9 @@ pub struct RefundView {
     /// What staff have said that it was for. Omitted until then, and once the whole sale is credited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<RefundClass>,
+    /// What goes back at once if staff classify it as `goodwill`. Returned only in an order, and to staff. Omitted if 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub goodwill_sends: Option<Money>,
     /// What the next returns, cancellations and price reductions refund less because of it: 0 for goodwill. Omitted unless
     /// staff have classified it, and once all of it is deducted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -335,6 +338,7 @@ impl RefundView {
             by_transfer: refund.is_by_transfer(),
             unassigned: outside.is_some_and(|outside| outside.answer.is_none()),
             class: outside.and_then(|outside| outside.answer),
+            goodwill_sends: None,
             deductible: deductible.map(|amount| Money::new(amount, order.currency)),
             failure: refund.failure.clone(),
             provider_object: refund.object.clone(),

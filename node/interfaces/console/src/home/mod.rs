@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_api_types::Limit;
-use shopnode_api_types::order::OrdersQuery;
+use shopnode_api_types::order::{OrdersQuery, RefundFilter};
 use shopnode_api_types::report::SalesReportQuery;
 use shopnode_app::backups::last_restore;
 use shopnode_app::lists::list_orders;
@@ -50,6 +50,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         low_stock,
         sales,
         newest,
+        money_waits,
         findings,
         checklist,
         sample,
@@ -63,7 +64,8 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         part(&page, Scope::OrdersView, returns::to_do(&page)),
         part(&page, Scope::StockRead, stock::low_count(&page)),
         part(&page, Scope::ReportsRead, sales(&page)),
-        part(&page, Scope::OrdersView, newest_orders(&page)),
+        part(&page, Scope::OrdersView, newest_orders(&page, None)),
+        part(&page, Scope::OrdersView, newest_orders(&page, Some(RefundFilter::Waiting))),
         part(&page, Scope::ClusterRead, findings::find(&page.call.app)),
         part(&page, Scope::SettingsWrite, checklist::steps(&page)),
         part(&page, Scope::SettingsWrite, checklist::sample(&page)),
@@ -78,7 +80,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         .filter(|at| page.call.app.clock.now().since(*at) < RESTORE_NOTICE_MILLIS);
     let content = json!({
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
-        "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
+        "sales": sales?, "newest": newest?, "money_waits": money_waits?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
         "returns": returns?, "shipping_problems": shipping_problems?, "has_sandbox": has_sandbox(&page),
         "withdrawals": withdrawals?, "restored_at": restored_at, "has_applications": has_applications?,
         "tax_rules": crate::invoices::country::tax_rules(&page, page.settings.country.as_deref()),
@@ -133,8 +135,8 @@ async fn has_many_orders(page: &Page) -> Result<bool, Problem> {
     Ok(list_orders(&page.call, query).await?.value.count_capped == Some(true))
 }
 
-async fn newest_orders(page: &Page) -> Result<Value, Problem> {
-    let query = OrdersQuery { limit: Limit::new(NEWEST_ORDERS), ..OrdersQuery::default() };
+async fn newest_orders(page: &Page, refund: Option<RefundFilter>) -> Result<Value, Problem> {
+    let query = OrdersQuery { refund, limit: Limit::new(NEWEST_ORDERS), ..OrdersQuery::default() };
     Ok(json!(list_orders(&page.call, query).await?.value.data))
 }
 

@@ -64,7 +64,7 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
     let words = form.map_or("", |form| form.text("_find")).to_owned();
     let products = search(page, &words).await;
     let content = json!({
-        "order": OrderView::of(id, &order),
+        "order": OrderView::with_balance(id, &order),
         "bill": Bill::of_order(&order),
         "obstacle": obstacle,
         "words": words,

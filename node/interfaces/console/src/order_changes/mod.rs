@@ -60,7 +60,7 @@ fn confirmed(form: &Form, order: &Order) -> Option<Money> {
 /// Returns the order, and the amount that a form with an unknown outcome must send again.
 fn order_values(id: OrderId, order: &Order, form: Option<&Form>) -> Value {
     json!({
-        "order": OrderView::of(id, order),
+        "order": OrderView::with_balance(id, order),
         "bill": Bill::of_order(order),
         "confirmed": form.and_then(|form| confirmed(form, order)),
     })

@@ -4,8 +4,9 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::ids::OrderId;
 use shop::order::{Line, Order, Status};
+use shop::payment;
 use shop::user::Scope;
-use shop::{Code, Money, detail};
+use shop::{Code, Money, Outcome, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::order::FulfilmentLineInput;
 use shopnode_api_types::payment::{OrderRefundInput, RefundPreview};
@@ -34,8 +35,11 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
             ..input
         };
         let refunded = refund_order(&form.call, id, input.clone(), form.fingerprint).await;
-        refunded.map_err(|problem| at_field(problem, &input))?;
-        Ok(done(format!("/console/orders/{id}"), "refunded"))
+        let what = match refunded.map_err(|problem| at_field(problem, &input))?.outcome {
+            Outcome::Payment(payment::Outcome::Credited(..)) => "withheld",
+            _ => "refunded",
+        };
+        Ok(done(format!("/console/orders/{id}"), what))
     };
     Ok(form.submit(saved, screen(&page, id, Some(&form))).await)
 }
@@ -87,9 +91,11 @@ async fn everything(page: &Page, id: OrderId, order: &Order) -> Value {
         .map(|lines| Value::from_iter(lines.into_iter().map(|(line, units)| (line.to_string(), units))));
     let mut fields =
         json!({"shipped": shipped, "open": unshipped, "shipping": money(order.refundable_shipping())});
+    let planned = preview(page, id, Ok(fields.clone())).await.ok().flatten();
+    let is_all =
+        |it: RefundPreview| it.amount.amount == order.refundable() || it.waiting.or(it.covered).is_some();
     // Earlier refunds of amounts leave less than the items are worth.
-    let sum = preview(page, id, Ok(fields.clone())).await.ok().flatten().map(|preview| preview.amount);
-    if sum != Some(money(order.refundable())) {
+    if !planned.is_some_and(is_all) {
         fields["amount"] = json!(money(order.refundable()));
     }
     fields

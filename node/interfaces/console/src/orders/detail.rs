@@ -13,13 +13,14 @@ use shop::pricing::shipping::Shipping;
 use shop::user::Scope;
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{LedgerEntryView, OrderView};
-use shopnode_api_types::payment::OverdueView;
 use shopnode_api_types::payment::gift_card::GiftCardView;
+use shopnode_api_types::payment::{OverdueView, PayoutView};
 use shopnode_app::drafts::has_order_pages;
 use shopnode_app::names::{Place, resolve};
 use shopnode_app::orders::downloads::downloads_of;
 use shopnode_app::orders::history::{notes_of, read_email, timeline};
 use shopnode_app::orders::packing::image_of;
+use shopnode_app::payments::payouts;
 use shopnode_gateway::{Call, PathId, PathIds, Problem};
 use storage::{Fault, Read, View};
 
@@ -101,6 +102,8 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             }));
         }
         let is_active = matches!(order.status, Status::PendingPayment | Status::Open) && !order.cancel_wanted;
+        let can_cancel = is_active && (!order.is_partly_delivered() || (order.has_refunded_goods_left() && order.refundable() == 0));
+        let cancel_payout = can_cancel.then(|| cancel_payout(view, id, &order)).transpose()?;
         let late = overdue(view, id, &order, now)?.map(|late| OverdueView::of(id, &order, late));
         let neighbour = |number| by_number(view, number).map(|found| found.map(|(id, _)| id));
         let shown = OrderView::for_staff(id, &order);
@@ -111,7 +114,8 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "order": shown_order,
             "lines": lines,
             "is_active": is_active,
-            "can_cancel": is_active && (!order.is_partly_delivered() || (order.has_refunded_goods_left() && order.refundable() == 0)),
+            "can_cancel": can_cancel,
+            "cancel_payout": cancel_payout,
             "has_gift_cards_due": order.has_gift_cards_due(),
             "downloads": downloads_of(&app, view, id, &order, None)?,
             "sends_email": sends_email,
@@ -137,6 +141,17 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
         }))
     });
     Ok(page.show("orders/order.html", seen.await?.value).and(crate::invoices::card(&page.call, id).await?))
+}
+
+/// Returns where the money goes if staff cancel all that is left.
+fn cancel_payout(view: &View<'_>, id: OrderId, order: &Order) -> Result<PayoutView, Fault> {
+    let payout = if order.is_partly_delivered() {
+        let left = (0..=u16::MAX).zip(&order.lines).map(|(position, line)| (position, line.outstanding()));
+        order.payout_of_canceling(&Vec::from_iter(left.filter(|(_, units)| *units > 0)))
+    } else {
+        order.cancellation_payout()
+    };
+    payouts::of_cancellation(view, (id, order), &payout)
 }
 
 fn gift_cards(view: &View<'_>, line: &Line) -> Result<Vec<GiftCardView>, Problem> {

@@ -45,10 +45,6 @@ async fn wait_for_provider(call: &Call, id: OrderId) {
 
 pub async fn cancel(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let canceled = async {
-        let order = current(&form.call, id).await?;
-        if !order.cancel_wanted {
-            check_amount(&form, order.refundable())?;
-        }
         let rest = !form.text("_rest").is_empty();
         let input = CancelInput { rest, ..form.read::<CancelInput>()? };
         execute_refund(&form.call, input.command(id)?, form.fingerprint).await?;

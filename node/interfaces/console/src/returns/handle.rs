@@ -100,7 +100,7 @@ impl Subject {
         let words = form.map_or("", |form| form.text("_find")).to_owned();
         let products = search(page, &words).await;
         let content = json!({
-            "order": OrderView::of(self.order_id, &order),
+            "order": OrderView::with_balance(self.order_id, &order),
             "bill": Bill::of_order(&order),
             "it": self.existing.map(|(id, _)| json!({"id": id, "number": number(order.number, id)})),
             "first": first,

@@ -62,6 +62,7 @@ pub(crate) fn refund_mark(refund: RefundFilter) -> &'static str {
     match refund {
         RefundFilter::Failed => "refund failed",
         RefundFilter::ToSend => "refund to send",
+        RefundFilter::Waiting => "refund waiting",
     }
 }
 
@@ -118,6 +119,7 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     marks.extend(order.refunds.iter().filter_map(|refund| refund.object.as_deref()).map(provider_mark));
     let failed = has_failed_refund(order);
     let to_send = order.refunds.iter().any(|refund| is_to_send(order, refund));
+    let waits = order.account.is_some() && order.open_balance().is_some_and(|balance| balance.is_waiting());
     let is_problem = |warning: &Warning| match warning {
         Warning::Disputed { dispute, .. } => dispute.status.is_open(),
         Warning::AuthorizationEnded { .. } => true,
@@ -134,7 +136,8 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
         (HELD_BY_RESTORE, order.restore_hold.is_some()),
         (refund_mark(RefundFilter::Failed), failed),
         (refund_mark(RefundFilter::ToSend), to_send),
-        (PAYMENT_PROBLEM, failed || to_send || Warning::all(id, order).iter().any(is_problem)),
+        (refund_mark(RefundFilter::Waiting), waits),
+        (PAYMENT_PROBLEM, failed || to_send || waits || Warning::all(id, order).iter().any(is_problem)),
         (PAYMENT_PROBLEM, order.attempts.iter().any(Attempt::awaits_merchant)),
         (ON_HOLD, order.status == Status::Open && is_held),
         (OPEN_TEST, order.status == Status::Open && order.is_test()),
