@@ -21,11 +21,7 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
         return Ok(review(&form, screen(&page, id, Some(&form)).await));
     };
     let saved = async {
-        let input = OrderAdjustmentInput {
-            expected_amount: Some(amount),
-            if_revision: Some(form.parse("_revision")?),
-            ..input(&page, &form.json()?)?
-        };
+        let input = OrderAdjustmentInput { expected_amount: Some(amount), ..input(&page, &form.json()?)? };
         adjust_order(&form.call, id, input, form.fingerprint).await?;
         Ok(done(format!("/console/orders/{id}"), "adjusted"))
     };

@@ -47,8 +47,7 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
         return Ok(review(&form, screen(&page, id, Some(&form)).await));
     };
     let saved = async {
-        let if_revision = Some(form.parse("_revision")?);
-        let input = EditInput { expected_total: Some(total), if_revision, ..input(&form, &order)? };
+        let input = EditInput { expected_total: Some(total), ..input(&form, &order)? };
         edit_order(&form.call, id, input, form.fingerprint).await?;
         Ok(done(format!("/console/orders/{id}"), "edited"))
     };

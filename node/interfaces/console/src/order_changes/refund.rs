@@ -29,11 +29,7 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
     let saved = async {
         let nothing = || Problem::new(Code::InvalidValue, detail!("choose what to refund"));
         let input = input(&form.json()?)?.ok_or_else(nothing)?;
-        let input = OrderRefundInput {
-            expected_amount: Some(amount),
-            if_revision: Some(form.parse("_revision")?),
-            ..input
-        };
+        let input = OrderRefundInput { expected_amount: Some(amount), ..input };
         let refunded = refund_order(&form.call, id, input.clone(), form.fingerprint).await;
         let what = match refunded.map_err(|problem| at_field(problem, &input))?.outcome {
             Outcome::Payment(payment::Outcome::Credited(..)) => "withheld",

@@ -159,6 +159,7 @@ impl Object for Fields {
             "name" => self.name.as_str().into(),
             "is_sent" => self.sent.is_some().into(),
             "action" => self.sent.as_ref().map_or("", |(form, _)| form.action()).into(),
+            "seen_order" => self.sent.as_ref().map_or("", |(form, _)| form.text("_order")).into(),
             "is_partly_saved" => self
                 .sent
                 .as_ref()

@@ -7,6 +7,7 @@ mod document;
 mod fields;
 mod images;
 mod kind;
+mod seen_order;
 #[cfg(test)]
 mod tests;
 mod times;
@@ -22,7 +23,7 @@ use futures::future::BoxFuture;
 use http::header::{CONTENT_TYPE, HeaderValue, IF_MATCH};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use shop::Code;
 use shop::audit::UndoChange;
@@ -33,6 +34,7 @@ use shopnode_pages::see_other;
 
 pub(super) use self::fields::Fields;
 use self::kind::{Kind, Locale};
+use self::seen_order::SeenOrder;
 pub(super) use self::times::Bound;
 use super::page::{Page, Screen};
 
@@ -45,11 +47,12 @@ struct Seen(String, Kind, String);
 pub struct Form(Arc<Sent>);
 
 pub struct Sent {
-    /// The request, with the form's idempotency key and with its revision as `If-Match`.
+    /// The request, with the form's idempotency key, its revision as `If-Match`, and its order's revision as the precondition.
     pub call: Call,
     /// The hash of what was typed.
     pub fingerprint: [u8; 32],
     typed: Typed,
+    order: Option<SeenOrder>,
     files: Vec<File>,
     _turn: UploadTurn,
     /// The JSON pointer of each field in the last document that was made.
@@ -101,8 +104,11 @@ impl FromRequest<App> for Form {
         };
         let typed = Typed::of(pairs, Locale { language: page.language, zone: page.zone })?;
         let mut hash = Sha256::new();
-        // A form that is sent again after a lost response has new values of these two.
-        let values = typed.values.iter().filter(|(name, _)| !matches!(name.as_str(), "_seen" | "_revision"));
+        // A form that is sent again after a lost response has new values of these.
+        let values = typed
+            .values
+            .iter()
+            .filter(|(name, _)| !matches!(name.as_str(), "_seen" | "_revision" | "_order"));
         let values = values.flat_map(|(name, value)| [name.as_bytes(), value.as_bytes()]);
         for part in values.chain(files.iter().map(|file| &file.bytes[..])) {
             hash.update((part.len() as u64).to_be_bytes());
@@ -113,11 +119,20 @@ impl FromRequest<App> for Form {
             typed.values.get("_revision").map(|text| text.parse().map_err(|_| malformed())).transpose()?;
         let expected =
             HeaderValue::try_from(revision.map_or_else(|| "*".to_owned(), etag)).map_err(|_| malformed())?;
-        let call = page.call.with_key(key.clone()).with_header(IF_MATCH, expected);
+        let order = typed
+            .values
+            .get("_order")
+            .map(|text| SeenOrder::parse(text).ok_or_else(malformed))
+            .transpose()?;
+        let mut call = page.call.with_key(key.clone()).with_header(IF_MATCH, expected);
+        if let Some(order) = order {
+            call = call.with_precondition(order.precondition());
+        }
         Ok(Form(Arc::new(Sent {
             call,
             fingerprint: hash.finalize().into(),
             typed,
+            order,
             files,
             _turn: turn,
             pointers: Mutex::default(),
@@ -348,7 +363,16 @@ impl Form {
             },
         };
         match screen.await {
-            Ok(screen) => screen.with_form(self, problem).into_response(),
+            Ok(mut screen) => {
+                // After the screen is read, so that it has no revision whose changes the member is not told.
+                if let Some(order) = self.order
+                    && problem.as_ref().is_some_and(|problem| problem.status().is_client_error())
+                    && let Ok(changes) = Box::pin(order.changes(&self.call)).await
+                {
+                    screen = screen.and(json!({"order_changes": changes}));
+                }
+                screen.with_form(self, problem).into_response()
+            }
             Err(other) => problem.unwrap_or(other).into_response(),
         }
     }
