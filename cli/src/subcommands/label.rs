@@ -82,7 +82,7 @@ pub const NOUN: Verb = noun! {
         --allow_test_label: bool => "orders.0.label.allow_test_label",
         /// Allow a live carrier for orders that were paid with test money
         --allow_test_order: bool => "orders.0.label.allow_test_order",
-        /// Buy although an edit is unpaid, or the authorization has ended
+        /// Buy although an edit is unpaid, the authorization has ended, or a dispute is lost
         --allow_unpaid: bool => "orders.0.label.allow_unpaid",
         /// Do not wait for the carrier
         --no_wait: bool,

@@ -27,7 +27,7 @@ pub const SHIP: Verb = verb! {
         --tracking_url "URL": Option<String> [Requires("tracking_number")] => "tracking.url",
         /// Ship an order that was paid with test money
         --allow_test_order: bool => "allow_test_order",
-        /// Ship although an edit is unpaid, or the authorization has ended
+        /// Ship although an edit is unpaid, the authorization has ended, or a dispute is lost
         --allow_unpaid: bool => "allow_unpaid",
         /// Ship without confirmation, even if the payment is disputed or not captured
         --yes: bool,

@@ -126,6 +126,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "capturable": capturable(&order),
             "payable": payable(&order),
             "would_ship_unpaid": order.would_ship_unpaid(view, id)?,
+            "is_charged_back": order.would_ship_charged_back(view, id)?,
             "reversible": Vec::from_iter((0..order.attempts.len()).filter(|at| order.attempts[*at].is_reversible())),
             "has_link": has_order_pages && order.payable_until().is_ok(),
             "returns": crate::returns::of_order(view, id, &order)?,

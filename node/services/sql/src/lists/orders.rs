@@ -13,7 +13,9 @@ use super::search::{Index, rowids, text_of};
 use super::{country, invalid, parse};
 use crate::Error;
 use crate::schema::json;
-use crate::tables::lists::{ON_HOLD, OPEN_TEST, PAYMENT_PROBLEM, provider_mark, refund_mark, tracking_mark};
+use crate::tables::lists::{
+    LOST_AFTER_EXCHANGE, ON_HOLD, OPEN_TEST, PAYMENT_PROBLEM, provider_mark, refund_mark, tracking_mark,
+};
 
 /// The indexes of `orders`, which are named by their position.
 const BY_CUSTOMER: &str = "orders_2";
@@ -32,6 +34,16 @@ const CURRENCIES: &str = "WITH RECURSIVE used (code) AS (
 const WORDS: Index = Index { words: "order_words", terms: "order_terms", join: JOIN, identify };
 /// The start of a tracking number finds orders if at most this many orders share it. A carrier's numbers all start alike.
 const MAX_TRACKED: usize = 100;
+
+/// Selects the numbers of the orders with a mark, and of all exchanges that followed from them.
+fn exchanges_of(mark: &str) -> String {
+    format!(
+        "WITH RECURSIVE chain (link) AS (
+            SELECT order_id FROM order_marks INDEXED BY order_marks_0 WHERE mark = {mark} UNION
+            SELECT exchange_order_id FROM chain CROSS JOIN returns ON returns.order_id = link
+        ) SELECT linked.number FROM chain CROSS JOIN orders AS linked INDEXED BY orders_0 ON linked.id = link"
+    )
+}
 
 /// Lists the variants of an enum, and fails to compile if one is missing.
 macro_rules! every {
@@ -97,6 +109,10 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
             "SELECT 1 FROM order_marks AS held INDEXED BY order_marks_0 WHERE mark = {mark} AND held.number = at"
         );
         list.filter(format!("NOT EXISTS ({held})"), None);
+    }
+    if query.view == Some(OrdersView::ToShip) {
+        let mark = list.bind(LOST_AFTER_EXCHANGE);
+        list.filter(format!("+at NOT IN ({})", exchanges_of(&mark)), None);
     }
     if let Some(test) = state(&mut list, query) {
         // The index is sorted for each state. With a limit, SQLite leaves a state at its first order that is too late.

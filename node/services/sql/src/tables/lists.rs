@@ -56,6 +56,8 @@ table! {
 pub(crate) const ON_HOLD: &str = "on hold";
 /// The mark of an open order that is paid with test money.
 pub(crate) const OPEN_TEST: &str = "open test";
+/// The mark of an order with a lost dispute, whose return has paid for an exchange.
+pub(crate) const LOST_AFTER_EXCHANGE: &str = "lost after exchange";
 pub(crate) const PAYMENT_PROBLEM: &str = "payment problem";
 
 pub(crate) fn refund_mark(refund: RefundFilter) -> &'static str {
@@ -132,7 +134,10 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
         || order.lacks_payment(id)
         || awaits_only_gift_cards
         || order.has_refunded_goods_left();
+    let is_lost = order.disputes().any(|dispute| dispute.status.is_lost());
+    let has_exchange = order.refunds.iter().any(|refund| refund.to_order().is_some());
     let states = [
+        (LOST_AFTER_EXCHANGE, is_lost && has_exchange),
         (HELD_BY_RESTORE, order.restore_hold.is_some()),
         (refund_mark(RefundFilter::Failed), failed),
         (refund_mark(RefundFilter::ToSend), to_send),
