@@ -19,6 +19,7 @@ mod sample;
 #[cfg(test)]
 mod tests;
 mod withdrawal;
+mod withheld;
 mod words;
 
 use std::sync::Arc;

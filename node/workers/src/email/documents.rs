@@ -25,12 +25,13 @@ fn issued(events: &[Event], order: OrderId) -> Vec<InvoiceId> {
     events.iter().filter_map(id).collect()
 }
 
-/// Returns the refund that has succeeded or failed.
+/// Returns the refund that has succeeded, has failed or is canceled.
 fn ended_refund(event: &Event) -> Option<RefundId> {
     match event {
         Event::Payment(
             payment::Event::RefundSucceeded { refund_id, .. }
-            | payment::Event::RefundFailed { refund_id, .. },
+            | payment::Event::RefundFailed { refund_id, .. }
+            | payment::Event::RefundCanceled { refund_id, .. },
         ) => Some(*refund_id),
         _ => None,
     }
@@ -134,7 +135,9 @@ pub(super) fn own_email(view: &View<'_>, cause: Cause<'_>) -> Result<Option<Item
     let order = match cause.event {
         Event::Invoice(invoice::Event::Issued(issued)) => issued.order_id,
         Event::Payment(
-            payment::Event::RefundSucceeded { order_id, .. } | payment::Event::RefundFailed { order_id, .. },
+            payment::Event::RefundSucceeded { order_id, .. }
+            | payment::Event::RefundFailed { order_id, .. }
+            | payment::Event::RefundCanceled { order_id, .. },
         ) => *order_id,
         _ => return Ok(None),
     };

@@ -157,6 +157,10 @@ impl Facts<'_> {
     pub(super) fn refunded(&self, id: RefundId) -> Result<Option<Page>, Fault> {
         let Some(refund) = payment::queries::refund(self.order, id) else { return Ok(None) };
         let (is_sent, sentence) = self.refund(id, refund)?;
+        if !self.withheld_earlier()?.is_empty() {
+            // The subject of a refund would promise all of the amount.
+            return Ok(Some(self.begin("edited", refund.amount, sentence)));
+        }
         let mut page = self.begin(if is_sent { "refunded" } else { "to_refund" }, refund.amount, sentence);
         page.paragraphs.push(self.say(money::reason(refund), &[]));
         if let Some(purpose) = &refund.purpose {

@@ -120,11 +120,12 @@ impl Facts<'_> {
         Some(self.say(name, &[]))
     }
 
-    /// Says what the refunds of this command return, and where to.
+    /// Says what the refunds of this command return, and where to, and what it has withheld.
     pub(super) fn new_refunds(&self) -> Result<Vec<String>, Fault> {
         let refunds = self.created_refunds().filter_map(|id| Some((id, queries::refund(self.order, id)?)));
         let refunds = refunds.filter(|(_, refund)| refund.amount > 0 && !refund.is_replaced());
-        refunds.map(|(id, refund)| Ok(self.refund(id, refund)?.1)).collect()
+        let sentences = refunds.map(|(id, refund)| Ok(self.refund(id, refund)?.1));
+        sentences.chain(self.withheld()?.into_iter().map(Ok)).collect()
     }
 
     /// Returns whether the money of a refund is known to have left the shop, and the sentence about it.
@@ -138,19 +139,21 @@ impl Facts<'_> {
             _ => None,
         });
         let mut told = Vec::new();
-        let mut disputed = refund.amount;
+        let mut unsent = refund.amount;
         for sent in created.skip_while(|other| *other != id).skip(1).take_while(|it| it.order() != self.id) {
             if let Some(order) = self.view.get::<Orders>(&sent.order())?
                 && let Some(refund) = queries::refund(&order, sent).filter(|it| it.destination.is_none())
             {
                 told.push(self.refund_of(&order, sent, refund)?);
-                disputed -= refund.amount;
+                unsent -= refund.amount;
             }
         }
-        if disputed > 0 {
-            let amount = self.money(disputed);
-            told.push((false, self.say("refund_charged_back", &[("amount", &amount)])));
+        let mut withheld = self.withheld_earlier()?;
+        // Below active version 12, only a lost dispute withholds money, and no event says so.
+        if withheld.is_empty() && unsent > 0 {
+            withheld.push(self.say("refund_charged_back", &[("amount", &self.money(unsent))]));
         }
+        told.extend(withheld.into_iter().map(|sentence| (false, sentence)));
         let (are_sent, sentences): (Vec<bool>, Vec<String>) = told.into_iter().unzip();
         Ok((!are_sent.contains(&false), sentences.join(" ")))
     }
@@ -211,7 +214,7 @@ impl Facts<'_> {
 }
 
 /// Returns whether the bank has yet to decide on a chargeback. The provider refuses refunds meanwhile.
-fn is_charged_back(attempt: &Attempt) -> bool {
+pub(super) fn is_charged_back(attempt: &Attempt) -> bool {
     attempt
         .disputes
         .iter()
@@ -219,7 +222,7 @@ fn is_charged_back(attempt: &Attempt) -> bool {
 }
 
 /// On a hosted page the customer may have chosen a wallet or a bank account instead.
-fn is_card(attempt: &Attempt) -> bool {
+pub(super) fn is_card(attempt: &Attempt) -> bool {
     attempt.provider.charges_cards() && attempt.method != shop::payment::HOSTED_METHOD
 }
 

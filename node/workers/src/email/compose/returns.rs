@@ -95,6 +95,7 @@ impl Facts<'_> {
                 Some(Destination::Order(_)) => exchanged += refund.amount,
             }
         }
+        sentences.extend(self.withheld()?);
         if let Some(new) = settlement.exchange.map(|id| self.view.get::<Orders>(&id)).transpose()?.flatten() {
             let amount = self.money(exchanged);
             let new = new.number.to_string();
