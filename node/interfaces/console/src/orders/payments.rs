@@ -111,7 +111,8 @@ pub async fn reverse(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Res
 pub async fn classify_refund(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let classified = async {
         let ClassifyRefundInput { class } = from_value(json!({"class": form.text("class")}))?;
-        form.call.execute(ClassifyRefund { refund: form.parse("refund")?, class }, form.fingerprint).await?;
+        let command = ClassifyRefund { refund: form.parse("refund")?, class };
+        payments::classify_refund(&form.call, command, form.fingerprint).await?;
         let back = form.text("_back");
         let is_own = back.starts_with("/console/") && back.bytes().all(|byte| byte.is_ascii_graphic());
         Ok(done(if is_own { back.to_owned() } else { format!("/console/orders/{id}") }, "saved"))
