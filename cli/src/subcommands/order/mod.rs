@@ -256,7 +256,8 @@ fn with_open_refunds(sentence: String, order: &OrderView) -> String {
 
 /// Returns the sentences about money that was not sent.
 pub fn withheld(warnings: &[WarningView]) -> Vec<String> {
-    let of_code = |code| warnings.iter().filter(move |it| it.code == code).map(|it| it.detail.clone());
+    let of_code =
+        |code: &'static str| warnings.iter().filter(move |it| it.code == code).map(|it| it.detail.clone());
     [WarningView::NOTHING_SENT, WarningView::WAITING, WarningView::UNEXPLAINED]
         .into_iter()
         .flat_map(of_code)

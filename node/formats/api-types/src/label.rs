@@ -35,7 +35,7 @@ pub struct LabelInput {
     pub allow_test_label: bool,
     /// Allows a live carrier, which bills the label, for an order that was paid with test money.
     pub allow_test_order: bool,
-    /// Buys the label although an edit is unpaid, or the order's authorization has ended.
+    /// Buys the label although an edit is unpaid, the order's authorization has ended, or a dispute is lost.
     pub allow_unpaid: bool,
 }
 

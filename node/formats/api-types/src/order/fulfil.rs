@@ -20,7 +20,7 @@ pub struct FulfilmentInput {
     /// Ships the order although it was paid with test money.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_test_order: bool,
-    /// Ships the order although an edit is unpaid, or its authorization has ended.
+    /// Ships the order although an edit is unpaid, its authorization has ended, or a dispute is lost.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_unpaid: bool,
 }

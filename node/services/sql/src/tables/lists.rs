@@ -135,7 +135,8 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
         || awaits_only_gift_cards
         || order.has_refunded_goods_left();
     let is_lost = order.disputes().any(|dispute| dispute.status.is_lost());
-    let has_exchange = order.refunds.iter().any(|refund| refund.to_order().is_some());
+    let has_exchange =
+        order.returns.iter().filter_map(|one| one.settlement.as_ref()).any(|it| it.exchange.is_some());
     let states = [
         (LOST_AFTER_EXCHANGE, is_lost && has_exchange),
         (HELD_BY_RESTORE, order.restore_hold.is_some()),
