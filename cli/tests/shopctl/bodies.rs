@@ -105,6 +105,8 @@ fn a_script_is_warned_about_an_order_before_it_is_changed() {
         (&["order", "cancel", ORDER], "payment_disputed", true),
         (&["payment", "refund", PAYMENT], "payment_disputed", true),
         (&["order", "cancel", ORDER], "payment_not_captured", false),
+        (&["order", "refund", ORDER], "refund_not_assigned", true),
+        (&["order", "ship", ORDER], "money_waits", false),
     ] {
         for more in [&[][..], &["--yes"]] {
             let shop = FakeShop::start(vec![json(200, &order(code))]);
@@ -113,6 +115,14 @@ fn a_script_is_warned_about_an_order_before_it_is_changed() {
             assert_eq!((ran.code, was_warned), (0, is_warned && more.is_empty()), "{arguments:?} {ran:?}");
         }
     }
+}
+
+#[test]
+fn a_refund_that_has_sent_nothing_says_so() {
+    let withheld = r#"{"warnings":[{"code":"nothing_sent","detail":"nothing was sent"}]}"#;
+    let shop = FakeShop::start(vec![json(202, withheld)]);
+    let ran = User::new().run(&["--server", &shop.url(), "payment", "refund", PAYMENT, "--yes"]);
+    assert_eq!((ran.code, ran.stderr.as_str()), (0, "nothing was sent\n"), "{ran:?}");
 }
 
 #[test]

@@ -235,7 +235,9 @@ async fn money_moves_once_although_responses_are_lost() {
         respond_by: None,
     });
     node.resume_later().await;
-    until("the refund is sent again", || node.order(id).refunds[2].state == RefundState::Succeeded).await;
+    let is_sent =
+        || node.order(id).refunds.iter().any(|it| (it.amount, it.state) == (200, RefundState::Succeeded));
+    until("the refund is sent again", is_sent).await;
     until("the dispute is found", || node.order(id).disputes().count() == 1).await;
     let refunds = Vec::from_iter(node.wallet.books().payment("0").refunds.iter().map(|it| it.amount.amount));
     assert_eq!(

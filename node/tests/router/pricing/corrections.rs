@@ -47,20 +47,18 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
         }));
     }
     let stale = submit(harness, &before, "refund", &[("shipped/=0", "1"), ("_confirmed", "2000")]).await.text;
-    assert!(stale.contains("Someone else has changed this") && stale.contains("What was it for?"), "{stale}");
+    assert!(
+        stale.contains("The order has changed meanwhile") && stale.contains("What was it for?"),
+        "{stale}"
+    );
+    assert!(stale.contains("form-refund") && stale.contains("reported a refund of €20.00"), "{stale}");
 
     let found = shop.get(&order).await;
-    let correction = path.replace("return", "adjust?reason=tax_correction");
-    assert!(!open(harness, &correction).await.contains("form-adjust"));
-    assert!(open(harness, &path.replace("return", "adjust?reason=write_off")).await.contains("form-adjust"));
     for refund in found["refunds"].as_array().unwrap() {
         let page = open(harness, &path).await;
-        assert!(!page.contains("form-return"), "{page}");
         assert!(send(harness, &page, &format!("items{}", id(refund)), &[]).await.starts_with(&path));
     }
-    assert!(open(harness, &path).await.contains("form-return"));
-    let page = open(harness, &correction).await;
-    assert!(page.contains("form-adjust") && page.contains("Check what the earlier refund was for"), "{page}");
+    let page = open(harness, &path.replace("return", "adjust?reason=tax_correction")).await;
     assert_eq!(page.matches("The refund of €20.00 at the payment provider was for items").count(), 2);
     assert_eq!(page.matches("Count it as goodwill").count(), 2);
 
@@ -72,5 +70,7 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     body["receive"] = json!({});
     body["refund"] = json!({});
     shop.act(&order, "returns", body).await;
-    assert_eq!(each(&shop.get(&order).await["refunds"], "/amount/amount"), json!([2_000, 2_000, 0]));
+    assert_eq!(each(&shop.get(&order).await["refunds"], "/amount/amount"), json!([2_000, 2_000]));
+    let emails = shop.emails();
+    assert!(emails.iter().any(|email| email.text.contains("An earlier refund covers €40.00.")));
 }

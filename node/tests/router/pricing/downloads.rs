@@ -65,7 +65,7 @@ impl Shop {
         }
     }
 
-    async fn dispute_is(&self, order: &str, status: DisputeStatus) {
+    pub(super) async fn dispute_is(&self, order: &str, status: DisputeStatus) {
         let order = self.get(order).await;
         let payment = id(&order["payment_attempt"]);
         let amount = serde_json::from_value(order["total"].clone()).unwrap();

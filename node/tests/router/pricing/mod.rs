@@ -1,6 +1,7 @@
 //! Prices at the API, to the cent. Each example is quoted first, and then placed at the quoted total.
 
 mod awaited_transfer;
+mod balances;
 mod books;
 mod collections;
 mod confirmation;

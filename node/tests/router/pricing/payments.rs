@@ -310,6 +310,12 @@ async fn a_dashboard_refund_reaches_the_order_and_may_be_pending_for_weeks() {
     let found = shop.reread(&order).await;
     assert_eq!(found["warnings"][0]["code"], "refund_not_assigned");
     assert_eq!(found["refunds"][0]["unassigned"], true);
+    assert_eq!(shop.finding_codes().await, json!(["refund_not_assigned"]));
+    shop.change(
+        &format!("POST /admin/v1/refunds/{}/classify", id(&found["refunds"][0])),
+        json!({"class": "items"}),
+    )
+    .await;
     stored.refunds[0].sent.as_mut().unwrap().tries = 20;
     let alarm = |version: u32, hours: u64| {
         let now = stored.refunds[0].created_at.plus_millis(hours * 3_600_000);
@@ -352,24 +358,28 @@ async fn a_dispute_is_a_status_an_event_a_finding_and_a_warning_until_it_is_won(
     );
     assert_eq!(disputed["payment_attempt"]["disputes"][0]["respond_by"], "2030-03-17T17:46:40.000Z");
     let refund = format!("POST /admin/v1/payments/{}/refunds", id(&order["payment_attempt"]));
-    let refund = shop.send(&refund, json!({"amount": eur(100)})).await.expect(201);
+    let withheld = shop.send(&refund, json!({"amount": eur(100)})).await.expect(202);
+    assert_eq!((&withheld["order_id"], &withheld["balance"]["waiting"]), (&order["id"], &eur(100)));
+    assert_eq!(
+        each(&withheld["warnings"], "/code"),
+        json!(["payment_disputed", "money_waits", "nothing_sent"])
+    );
     let ship = format!("POST /admin/v1/orders/{}/fulfilments", id(&order));
     let shipped = shop.send(&ship, json!({})).await.expect(201);
-    assert_eq!([&refund["warnings"], &shipped["warnings"]], [&disputed["warnings"]; 2]);
-
-    // Stripe refuses the refund. Nobody is told to send it again while the bank has the money.
-    let failed = json!({"id": "re_1", "amount": 100, "currency": "eur", "status": "failed", "metadata": {"refund": refund["id"]}});
-    shop.webhook("refund.failed", failed).await.expect(200);
-    assert_eq!(shop.reread(&order).await["payment_attempt"]["refund_failed"], Value::Null);
-    assert_eq!(shop.finding_codes().await, json!(["payment_disputed"]), "although the order is completed");
+    assert_eq!((&shipped["warnings"][0], &shipped["refunds"]), (&disputed["warnings"][0], &json!([])));
+    assert_eq!(
+        shop.finding_codes().await,
+        json!(["payment_disputed", "money_waits"]),
+        "although the order is completed"
+    );
 
     shop.webhook("charge.dispute.closed", dispute(&intent, "won")).await.expect(200);
     shop.webhook("charge.dispute.updated", dispute(&intent, "under_review")).await.expect(200);
     let won = shop.reread(&order).await;
     assert_eq!((&won["payment_status"], won.get("warnings")), (&json!("paid"), None));
     assert_eq!(
-        (&won["payment_attempt"]["refund_failed"], shop.finding_codes().await),
-        (&eur(100), json!([]))
+        (each(&won["refunds"], "/amount"), shop.finding_codes().await),
+        (json!([eur(100)]), json!([]))
     );
     let timeline = shop.get(&format!("/admin/v1/orders/{}/timeline", id(&order))).await.to_string();
     let count = |kind: &str| timeline.matches(&format!("shopnode.dispute.{kind}.v1")).count();
