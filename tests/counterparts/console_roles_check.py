@@ -99,7 +99,7 @@ EXPORTS = [f"{SHOP}/console/exports/{name}" for name in ("orders", "order-lines"
 FORMS = """more => [...document.querySelectorAll('form[method=post]')].flatMap(form => {
     form.querySelectorAll('.tick input').forEach((box, row) => box.checked = row < 3);
     form.querySelectorAll('.number input').forEach(field => field.value = field.value.replace(/^\\d+/, digits => +digits + more));
-    const fields = [...new FormData(form)].filter(([name, value]) => typeof value == 'string' && !['_key', '_revision'].includes(name));
+    const fields = [...new FormData(form)].filter(([name, value]) => typeof value == 'string' && !['_key', '_revision', '_order'].includes(name));
     const buttons = [...form.querySelectorAll('button:not([type=button])')];
     return buttons.map(button => [new URL(button.getAttribute('formaction') ?? form.getAttribute('action'), location).href,
                                   button.name == '_action' ? button.value : '', fields.concat(button.name ? [[button.name, button.value]] : [])]);

@@ -106,7 +106,7 @@ def refund_without_scripts_beside_a_colleague(merchant: Merchant) -> None:
     plain.send("Update summary", {f"Unshipped quantity of {title}, M": "1"})
     api("POST", f"/admin/v1/orders/{order['id']}/cancel", {"lines": [{"line": 0, "quantity": 1}]})
     plain.click("Refund €10.00")
-    plain.sees("Someone else has changed this meanwhile.")
+    plain.sees("The order has changed meanwhile, so this was not carried out.")
     plain.look()
     plain.context.close()
     assert len(read(order)["refunds"]) == 1
