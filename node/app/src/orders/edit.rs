@@ -45,7 +45,7 @@ pub async fn preview_edit(
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
         let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
         let plan = with_known_skus(view, command)?.plan(view, &*app.rules.get(view)?, occasion, &order)?;
-        let withheld = plan.order.withheld_since(&order);
+        let withheld = plan.withheld;
         let planned = Planned { refunds: &plan.refunds, withheld, waiting: plan.waiting, exchanged: 0 };
         Ok(EditPreview::of(&order, &plan, planned.follow(view, (id, &order), occasion.active_version)?))
     })

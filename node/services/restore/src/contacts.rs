@@ -19,7 +19,7 @@ impl Later {
                 cancel_reason, edits, returns, exchange_of, has_withdrawal, adjustments, ledger, is_test_exchange,
                 is_claimed, guest_holds, limited_products, paid_lines, withdrawal_waived_at, location_evidence,
                 restore_hold, labels,
-                is_confirmation_due
+                is_confirmation_due, account
         }
         let known = self.corrected.get(&id).unwrap_or(first);
         // On another timeline, only the count of links shows which address is the newer one.

@@ -34,25 +34,27 @@ fn refunds(desk: &Desk, order: OrderId) -> Vec<i64> {
 }
 
 #[test]
-fn a_swap_moves_only_the_difference_and_refunded_money_pays_for_nothing() {
+fn a_swap_moves_only_the_difference_and_a_failed_refund_pays_for_the_next_item() {
     let mut desk = desk();
     let order = paid(&mut desk, &[("POT-1", 1)]);
     desk.harness.ok(edit(order, &[("TEA-1", 1)], &[(0, 1)]));
     assert_eq!(refunds(&desk, order), [4500 - 999]);
     assert_eq!((desk.levels("POT-1").committed, desk.levels("TEA-1").committed), (0, 1));
-    // The failed refund stays owed. It neither pays for the next item nor comes back a second time.
     desk.observe(refund_report(RefundId::of(order, 1), RefundStatus::Failed, 3501), Source::Webhook);
 
     desk.harness.ok(edit(order, &[("TEA-1", 2)], &[]));
     let edited = desk.order(order);
-    assert_eq!(edited.balance_due(), Some(Money::new(1998, Currency::EUR)));
+    assert_eq!((edited.balance_due(), edited.balance().owed), (None, 3501 - 1998));
+    desk.harness.ok(edit(order, &[("TEA-1", 2)], &[]));
+    let edited = desk.order(order);
+    assert_eq!((edited.balance_due(), edited.balance().owed), (Some(Money::new(495, Currency::EUR)), 0));
     assert_eq!(edited.payment_status(), PaymentStatus::PartiallyPaid);
     desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     assert_eq!(desk.order(order).status, Status::Open);
     desk.mix_test_money();
     desk.harness.ok(MarkPaid { order });
     let done = desk.order(order);
-    assert_eq!((done.status, done.captured(), done.refunds.len()), (Status::Completed, 4500 + 1998, 1));
+    assert_eq!((done.status, done.captured(), done.refunds.len()), (Status::Completed, 4500 + 495, 1));
 }
 
 #[test]

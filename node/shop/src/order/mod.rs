@@ -28,7 +28,6 @@ mod model;
 pub mod notes;
 mod pickup_point;
 pub(crate) mod position;
-mod previews;
 #[cfg(test)]
 pub(crate) mod properties;
 pub mod quantities;

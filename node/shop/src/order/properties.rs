@@ -443,7 +443,9 @@ impl World {
             (balance.max(0), (-balance).clamp(0, before.refundable()))
         );
         let planned: i64 = plan.refunds.iter().map(|(_, amount)| amount).sum();
-        assert_eq!((plan.order.totals, plan.order.due(), planned), (after.totals, after.due(), returned));
+        // The planned order has no refunds yet, so it may be overpaid.
+        let due = [&plan.order, &after].map(|order| order.due().max(0));
+        assert_eq!((plan.order.totals, due[0], planned), (after.totals, due[1], returned));
     }
 
     /// Refunds units, and checks that the amount is the planned one.

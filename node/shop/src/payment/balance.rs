@@ -69,6 +69,15 @@ impl Order {
         }
     }
 
+    /// Returns the balance, unless nothing is owed, waiting, unexplained or disputed.
+    pub fn open_balance(&self) -> Option<Balance> {
+        // Nearly every order has neither, and one without an account would be copied.
+        if self.refunds.is_empty() && self.disputes().next().is_none() {
+            return None;
+        }
+        Some(self.balance()).filter(|it| it.owed + it.waiting + it.unexplained + it.disputed > 0)
+    }
+
     /// As [`Order::due`], with what is written off. The shop asks only for what is due whatever the unexplained refunds were for.
     pub fn unpaid(&self) -> i64 {
         if self.account.is_none() || self.is_ended() {

@@ -102,6 +102,26 @@ impl Order {
         }
     }
 
+    /// Returns what goes back if staff say that the refund at this position was goodwill.
+    pub fn payout_of_goodwill(&self, position: usize) -> Payout {
+        let mut order = self.at_version(BALANCE_SINCE).into_owned();
+        let is_meant = |it: &OutsideRefund| {
+            usize::from(it.refund) == position && it.answer != Some(RefundClass::Goodwill)
+        };
+        let at = order.outside_refunds().iter().position(is_meant);
+        at.map_or_else(Payout::default, |at| order.credit_as_goodwill(at))
+    }
+
+    /// Plans the refunds that this answer frees. `at` is a position among the outside refunds.
+    fn credit_as_goodwill(&mut self, at: usize) -> Payout {
+        let before = self.balance();
+        let refund = &mut self.account_mut().outside[at];
+        refund.answer = Some(RefundClass::Goodwill);
+        let purpose = goodwill(refund.amount);
+        self.append_credit(CreditSource::Provider, purpose);
+        Payout::since(&before, self)
+    }
+
     pub(super) fn note_failed_refund(&mut self, position: usize) {
         let all = self.account.iter_mut().flat_map(|account| &mut account.outside);
         all.filter(|it| usize::from(it.refund) == position).for_each(|refund| refund.has_failed = true);
@@ -188,19 +208,17 @@ pub(super) fn answer(
         let detail = detail!("only a refund at the payment provider that has no items yet can be classified");
         return Err(Rejection::new(Code::Conflict, detail).into());
     };
-    let refund = &mut order.account_mut().outside[at];
-    let amount = refund.amount;
-    let earlier = refund.answer.replace(class);
+    let OutsideRefund { amount, answer: earlier, .. } = order.outside_refunds()[at];
     if earlier == Some(class) {
         return Ok(0);
     }
     ctx.emit(Event::Payment(payment::Event::RefundClassified { order_id: draft.id, refund_id: id, class }));
     if class == RefundClass::Goodwill {
-        order.append_credit(CreditSource::Provider, goodwill(amount));
-        let freed = Payout::since(&before, order).amount;
+        let freed = order.credit_as_goodwill(at).amount;
         release(ctx, draft, freed)?;
         return Ok((amount - sale).max(0));
     }
+    order.account_mut().outside[at].answer = Some(class);
     if earlier.is_some() {
         order.append_credit(CreditSource::Provider, goodwill(-amount));
         let used = amount.min(before.owed + lower_unsent(ctx, draft, amount, before.unpaid)?);

@@ -55,7 +55,7 @@ fn number_and_address_hold_the_order_back_and_move_no_money() {
         assert_eq!(desk.harness.refused(ship(order, wanted)).code, Code::Conflict);
     }
 
-    assert_eq!(found.refund_for_canceling(&[(0, 1), (1, 1)]), 999 + 4500);
+    assert_eq!(found.payout_of_canceling(&[(0, 1), (1, 1)]).refunded(), 999 + 4500);
     desk.harness.ok(CancelWithdrawn { id });
     assert_eq!(desk.order(order).refunding(), 999 + 4500);
     assert_eq!(desk.harness.refused(CancelWithdrawn { id }).code, Code::Conflict);

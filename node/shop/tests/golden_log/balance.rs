@@ -27,7 +27,7 @@ pub fn play() -> Vec<Entry> {
     let total = queries::get(&player.view(), order).expect("a read").expect("an order").total();
     let provider = Provider::Sandbox;
     let observe = |report| Observe { fence: None, provider, source: Source::Webhook, report };
-    let in_dashboard = |object| observe(Report::Refund(testing::dashboard_refund(payment, object, 100)));
+    let in_dashboard = |object| observe(Report::Refund(testing::dashboard_refund(payment, object, 20)));
     player.ok(observe(testing::report(payment, PaymentStatus::Captured, total.amount)));
     player.ok(in_dashboard("re_1"));
 

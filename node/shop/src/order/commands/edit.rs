@@ -48,7 +48,9 @@ pub struct EditPlan {
     pub order: Order,
     /// The provider and the minor units of each refund.
     pub refunds: Vec<(Provider, i64)>,
-    /// The minor units that wait for an answer or for a dispute.
+    /// The minor units that do not go back, because the buyer has had them, or may have.
+    pub withheld: i64,
+    /// The part of `withheld` that waits for an answer or for a dispute.
     pub waiting: i64,
     /// `None` below active version 12.
     payout: Option<Payout>,
@@ -216,8 +218,8 @@ impl EditOrder {
             (old::settle::plan_edit(&mut order, &mut removed, occasion), None)
         };
         ask_for_due(&mut order)?;
-        let waiting = payout.as_ref().map_or(0, |payout| payout.waiting);
-        Ok(EditPlan { order, refunds, waiting, payout, released, removed, added, records })
+        let (withheld, waiting) = payout.as_ref().map_or((0, 0), |payout| (payout.withheld, payout.waiting));
+        Ok(EditPlan { order, refunds, withheld, waiting, payout, released, removed, added, records })
     }
 
     fn check_limits(

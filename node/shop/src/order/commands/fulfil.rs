@@ -200,7 +200,8 @@ mod tests {
         assert_eq!(Warning::all(order, &desk.order(order)), [Warning::Refunded { order }]);
 
         desk.observe(refund_report(RefundId::of(order, 2), RefundStatus::Failed, 2_000), Source::Webhook);
-        desk.harness.ok(ship());
+        // The buyer is still owed the money, not the goods.
+        assert_eq!(desk.harness.refused(ship()).code, Code::Conflict);
         desk.harness.ok(refund(None));
         desk.harness.ok(CancelUnits { order, lines: Vec::new() });
         assert!(Warning::all(order, &desk.order(order)).is_empty());

@@ -172,7 +172,10 @@ impl World {
         assert!(after.account.is_none() || opened.eq(plan.refunds.iter().map(|(_, amount)| *amount)));
         // Otherwise it has repeated a failed refund.
         if shipped.iter().all(|(line, _)| after.refunded_units(*line) > before.refunded_units(*line)) {
-            self.credits += plan.items.total;
+            // It may also have repeated the rest of another unit's price.
+            let repeats =
+                after.refunds.iter().skip(before.refunds.len()).flat_map(|it| it.repeats.iter().flatten());
+            self.credits += plan.items.total - repeats.map(|(_, part)| part.total()).sum::<i64>();
         }
     }
 
@@ -300,7 +303,7 @@ impl World {
 }
 
 proptest::proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(12), ..ProptestConfig::with_cases(200) })]
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(12), ..ProptestConfig::with_cases(std::env::var("CASES").map_or(200, |it| it.parse().unwrap())) })]
 
     #[test]
     fn the_buyer_gets_what_is_owed_and_the_shop_sends_no_more(actions in vec(action(), 1..30), is_won: bool) {

@@ -47,8 +47,12 @@ fn choice(name: &str) -> Choice {
 
 impl Case {
     fn placed(name: &str, key_seconds: u32) -> Self {
+        Self::placed_at(VERSIONS.most, name, key_seconds)
+    }
+
+    fn placed_at(version: u32, name: &str, key_seconds: u32) -> Self {
         let mut desk = Desk::new();
-        desk.harness.active_version = VERSIONS.most;
+        desk.harness.active_version = version;
         desk.settings(|settings| settings.automatic_capture = false);
         connect(&mut desk, WALLET, key_seconds, 1);
         connect(&mut desk, BANK, key_seconds, 1);
@@ -167,8 +171,8 @@ fn a_capture_in_flight_keeps_the_stock() {
 #[test]
 fn a_lost_capture_is_sent_again_as_soon_as_that_is_safe() {
     for (version, is_prompt) in [(10, false), (11, true)] {
-        let mut case = Case::on_page(WALLET, 0);
-        case.desk.harness.active_version = version;
+        let mut case = Case::placed_at(version, WALLET, 0);
+        case.answer(Operation::Authorize, RequiresAction);
         case.hint(Authorized);
         case.send(Operation::Capture);
         let is_proven = (0..100).any(|_| {

@@ -6,11 +6,12 @@ use super::ordered;
 use crate::VERSIONS;
 use crate::actor::Caller;
 use crate::ids::{PaymentId, RefundId};
-use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, report};
+use crate::order::CancelOrder;
+use crate::order::testing::{Desk, card, dashboard_refund, edit, report};
 use crate::payment::RefundState::{self, Created};
 use crate::payment::{
-    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
-    RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
+    CaptureMode, OpenAttempt, PaymentStatus, Provider, RefundReport, RefundStatus, Report, RequestRefund,
+    ResolveUnmatched, Source, has_failed_refund, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 

@@ -114,10 +114,12 @@ fn a_return_lowers_what_is_due_again() {
 fn money_that_has_moved_is_not_reversed() {
     let (mut desk, order) = recorded(&[2_000]);
     desk.harness.ok(MarkRefundSent { refund: RefundId::of(order, 1) });
-    for (received, code) in [(0, Code::AmountExceeded), (1_998, Code::Conflict), (2_000, Code::InvalidValue)]
-    {
+    for (received, code) in [(0, Code::AmountExceeded), (2_000, Code::InvalidValue)] {
         assert_eq!(desk.harness.refused(reverse(order, received)).code, code);
     }
+    // The excess never arrived, so what was sent back for it is due.
+    desk.harness.ok(reverse(order, 1_998));
+    assert_eq!((desk.order(order).refunding(), desk.order(order).due()), (2, 2));
     let by_card = desk.place(lines(&[("TEA-1", 1)]));
     desk.pay(by_card);
     assert_eq!(desk.harness.refused(reverse(by_card, 0)).code, Code::Conflict);

@@ -10,22 +10,37 @@ pub(crate) fn account(order: &Order) -> Account {
     if order.refunds.is_empty() && order.reductions_of_due().next().is_none() && order.edits.is_empty() {
         return Account::default();
     }
-    let outside = Vec::from_iter((0..=u8::MAX).zip(&order.refunds).filter_map(outside_refund));
+    let mut outside = Vec::from_iter((0..=u8::MAX).zip(&order.refunds).filter_map(outside_refund));
     if order.is_ended() {
         return Account { credits: Vec::from_iter(credits(order)), outside };
     }
     // A failed refund's items stay credited.
     let whole = with_debts(order, |_| 0);
     let mut credits = Vec::from_iter(credits(&whole));
-    // Where a buyer is owed money in spite of a lost dispute, the loss must not pay that debt now.
-    let is_owed = owed_after(order, Attempt::lost).iter().any(|debt| debt.total() > 0);
-    let standing =
-        if is_owed { Standing::of_version_11(order) } else { Standing::after(&whole, whole.refunding()) };
-    let settlements = order.returns.iter().filter_map(|one| one.settlement.as_ref());
+    let owed: i64 = owed_after(order, Attempt::lost).iter().map(Purpose::total).sum();
+    let is_due = order.due() > 0 && order.due() >= owed;
+    let standing = if is_due {
+        // What a lost dispute has returned must not pay for what is due now.
+        let owing = with_debts(order, Attempt::lost);
+        Standing::after(&owing, owing.refunding())
+    } else if owed > 0 {
+        // Nor must the loss pay a debt that the buyer is owed in spite of it.
+        Standing::of_version_11(order)
+    } else {
+        Standing::after(&whole, whole.refunding())
+    };
+    let settlements = order.returns.iter().filter_map(|one| one.settlement.as_ref()).filter(|_| !is_due);
     let withheld: i64 = settlements.map(|settlement| settlement.withheld.total()).sum();
-    let in_advance: i64 = outside.iter().map(OutsideRefund::unused).sum();
-    let goodwill = (standing.goodwill - order.bad_debt() - in_advance).max(0) + withheld;
-    let sale = (Standing::of_items(&whole).goodwill - goodwill).max(0);
+    let mut goodwill = standing.goodwill - order.bad_debt();
+    if !is_due {
+        goodwill = goodwill.max(0);
+    }
+    for refund in &mut outside {
+        // One that has repeated a failed refund has not lowered the sale again.
+        refund.is_booked = refund.unused() <= goodwill;
+        goodwill -= if refund.is_booked { refund.unused() } else { 0 };
+    }
+    let sale = (Standing::of_items(&whole).goodwill - goodwill - withheld).max(0);
     let goodwill = order.totals.total - credits.iter().map(Credit::amount).sum::<i64>() - sale;
     if goodwill != 0 {
         let purpose = Purpose { goodwill, ..Purpose::default() };

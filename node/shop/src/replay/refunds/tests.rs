@@ -4,15 +4,14 @@ use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
 use crate::invoice::tests::{buy, german_tax, sell, shop, to_berlin};
-use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, refund_report, report};
+use crate::order::testing::{Desk, dashboard_refund, edit, lines, refund, refund_report};
 use crate::order::{
     AdjustOrder, AdjustmentKind, CancelOrder, CancelUnits, ExemptionProof, FulfilOrder, Order, scenario,
 };
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    CaptureMode, ClassifyRefund, MarkRefundSent, OpenAttempt, Operation, PaymentStatus, Provider, Refund,
-    RefundClass, RefundOrder, RefundOrigin, RefundReport, RefundStatus, Report, RequestRefund,
-    ResolveUnmatched, Source, has_failed_refund, not_given_back, queries,
+    ClassifyRefund, MarkRefundSent, Operation, Refund, RefundClass, RefundOrder, RefundOrigin, RefundReport,
+    RefundStatus, Report, RequestRefund, Source, has_failed_refund, not_given_back, queries,
 };
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
 use crate::{Code, Command};

@@ -141,6 +141,9 @@ fn a_dashboard_refund_of_the_whole_charge_reaches_its_exchange() {
         payment::Report::Refund(dashboard_refund(PaymentId::of(first, 1), "re_1", 4_500)),
         Source::Webhook,
     );
+    assert!(desk.order(first).balance().needs_answer);
+    let refund = crate::ids::RefundId::of(first, 2);
+    desk.harness.ok(payment::ClassifyRefund { refund, class: payment::RefundClass::Goodwill });
     assert_eq!((to_card(&desk, first), desk.order(first).refunding()), (vec![], 4_500));
     assert!(desk.order(second).has_refunded_goods_left());
     assert_eq!([first, second].map(|order| desk.documents(order).len()), [2, 2]);

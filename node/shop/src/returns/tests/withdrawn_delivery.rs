@@ -56,7 +56,7 @@ fn check(steps: [u8; 3], way: usize, is_paid: bool, is_on_order: bool) {
         let expected = Some(amount);
         if step == 0 {
             assert_eq!(
-                desk.order(order).refund_for_canceling(&[(0, 1)]),
+                desk.order(order).payout_of_canceling(&[(0, 1)]).refunded(),
                 amount * i64::from(is_paid),
                 "{case}"
             );
