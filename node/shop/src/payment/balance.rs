@@ -117,7 +117,8 @@ impl Order {
     pub(crate) fn booked_value(&self) -> i64 {
         let returned = self.explained_refunds() + self.lost();
         let kept = if returned >= self.captured() { 0 } else { self.settled() - returned };
-        (self.sale().min(kept + self.due().max(0)) - self.booked_in_advance()).max(0)
+        let advance = self.booked_in_advance();
+        (self.sale() - advance).min((kept - advance).max(0) + self.due().max(0)).max(0)
     }
 
     /// Returns the minor units by which the ledger's sale exceeds the money that is kept or due.
@@ -147,8 +148,12 @@ pub fn still_owed(order: &Order) -> Vec<Purpose> {
     if order.account.is_none() {
         return old::repetition::still_owed(order);
     }
+    failed_parts(order, order.balance().owed)
+}
+
+/// Divides up to `owed` minor units among the failed refunds that no later one has repeated, newest first.
+pub(super) fn failed_parts(order: &Order, mut owed: i64) -> Vec<Purpose> {
     let mut debts = vec![Purpose::default(); order.refunds.len()];
-    let mut owed = order.balance().owed;
     for (at, refund) in order.refunds.iter().enumerate().rev().filter(|(_, refund)| refund.has_failed()) {
         let repeats = order.refunds.iter().flat_map(|later| later.repeats.iter().flatten());
         let repeats = repeats.filter(|(failed, _)| usize::from(*failed) == at);

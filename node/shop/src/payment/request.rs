@@ -2,9 +2,10 @@
 
 use crate::order::record::Draft;
 use crate::order::{Order, Totals};
+use crate::payment::balance::failed_parts;
 use crate::payment::{
-    self, CreditSource, Payout, Purpose, RefundCause, RefundItems, RefundOrder, RefundReason, RefundedLine,
-    payout, still_owed, value_of,
+    self, Balance, CreditSource, Payout, Purpose, RefundCause, RefundItems, RefundOrder, RefundReason,
+    RefundedLine, payout, still_owed, value_of,
 };
 use crate::pricing::half_up;
 use crate::{Code, Ctx, Halt, Money, Rejection, detail};
@@ -48,12 +49,37 @@ impl Request {
             let detail = detail!("only {left} can be refunded", left = Money::new(most, order.currency));
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
         }
+        if !is_all && reason != Some(RefundReason::Goodwill) {
+            request.check_is_no_retry(order)?;
+        }
         // Giving back a part payment leaves the items sold.
         if is_all && order.is_paid() {
             request.credit = Purpose::of_rest(order);
         }
         request.credit.reason = reason;
         Ok(Self { has_items, ..request })
+    }
+
+    /// The retry of a failed refund whose money waits would count as a new credit, and pay twice.
+    fn check_is_no_retry(&self, order: &Order) -> Result<(), Rejection> {
+        let Balance { owed, waiting, .. } = order.balance();
+        let credit = &self.credit;
+        let looks_alike = |failed: &Purpose| {
+            credit.goodwill > 0
+                || credit.shipping.min(failed.shipping) > 0
+                || credit
+                    .lines
+                    .iter()
+                    .any(|new| failed.lines.iter().any(|it| it.line == new.line && !it.is_removed))
+        };
+        let mut parts = failed_parts(order, owed + waiting).into_iter().zip(failed_parts(order, owed));
+        if parts.any(|(failed, owed)| failed.total() > owed.total() && looks_alike(&failed)) {
+            let detail = detail!(
+                "a failed refund of this order may have gone back in another way, so it cannot be repeated: say what the refund at the payment provider was for, or wait for the end of the dispute"
+            );
+            return Err(Rejection::new(Code::Conflict, detail));
+        }
+        Ok(())
     }
 
     fn of_amount(amount: i64, owed: i64, mut debts: Vec<(u8, Purpose)>) -> Self {

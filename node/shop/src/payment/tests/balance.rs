@@ -120,6 +120,25 @@ fn an_amount_that_waits_is_credited_without_a_refund() {
 }
 
 #[test]
+fn a_failed_refund_is_not_repeated_while_the_dashboard_or_a_dispute_may_have_paid_it() {
+    for is_disputed in [false, true] {
+        let mut bought = five_cups().ship(&[]);
+        bought.take_back(0, Way::Card).unwrap();
+        bought
+            .desk
+            .observe(refund_report(RefundId::of(bought.id, 1), RefundStatus::Failed, 2_000), Source::Webhook);
+        if is_disputed {
+            bought.dispute(10_490, NeedsResponse);
+        } else {
+            bought.hear(2_000);
+        }
+        let harness = &mut bought.desk.harness;
+        assert_eq!(harness.refused(refund(bought.id, &[(0, 1)], &[])).code, Code::Conflict);
+        assert_eq!(harness.refused(goodwill(bought.id, Some(2_000))).code, Code::Conflict);
+    }
+}
+
+#[test]
 fn a_refund_that_proves_absent_is_sent_again_only_within_the_balance() {
     let mut bought = five_cups();
     bought.desk.harness.ok(CancelUnits { order: bought.id, lines: vec![(0, 1)] });

@@ -303,7 +303,7 @@ impl World {
 }
 
 proptest::proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(12), ..ProptestConfig::with_cases(std::env::var("CASES").map_or(200, |it| it.parse().unwrap())) })]
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(12), ..ProptestConfig::with_cases(200) })]
 
     #[test]
     fn the_buyer_gets_what_is_owed_and_the_shop_sends_no_more(actions in vec(action(), 1..30), is_won: bool) {
