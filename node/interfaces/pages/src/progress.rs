@@ -27,6 +27,7 @@ pub fn headline(order: &Order, delivery: Delivery) -> &'static str {
         order.labels.iter().any(|label| label.is_in_use() && label.parcel == Some(ParcelStatus::Returned));
     match progress(order, delivery) {
         "open" if order.has_refunded_goods_left() => "refunding",
+        "open" if order.disputes().any(|dispute| dispute.status.is_lost()) => "disputed",
         "partly_shipped" | "shipped" if is_returning => "returning",
         other => other,
     }

@@ -121,6 +121,24 @@ async fn an_unsent_refund_that_the_dashboard_has_made_is_canceled_quietly() {
 }
 
 #[tokio::test]
+async fn the_email_of_a_return_says_what_is_not_sent() {
+    for is_heard_first in [true, false] {
+        let (shop, order) = shipped_mugs().await;
+        if is_heard_first {
+            shop.refund_in_dashboard(&order, 500).await;
+        }
+        shop.act(&order, "returns", one_mug(json!({}))).await;
+        if !is_heard_first {
+            shop.refund_in_dashboard(&order, 500).await;
+        }
+        has(
+            &shop.all_emails(),
+            &["We have received and checked return", "whether €5.00 has already gone back"],
+        );
+    }
+}
+
+#[tokio::test]
 async fn canceling_an_exchange_names_the_card_of_the_first_order() {
     let (shop, order) = shipped_mugs().await;
     let exchange = shop.exchange_mug(&order).await;

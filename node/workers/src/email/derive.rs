@@ -2,7 +2,7 @@
 
 use shop::email::{Cursor, Item, Kind};
 use shop::event::Event;
-use shop::ids::{OrderId, PaymentId, RefundId};
+use shop::ids::{OrderId, PaymentId, RefundId, ReturnId};
 use shop::ledger::Reason;
 use shop::{Money, Timestamp, inventory, order, outbox, payment, returns};
 use storage::{Fault, View};
@@ -51,7 +51,10 @@ pub fn after(
             {
                 Ok(Some(Item { seq, kind, order }))
             }
-            _ => super::documents::own_email(view, cause),
+            _ => match of_canceled_refund(view, cause)? {
+                Some(item) => Ok(Some(item)),
+                None => super::documents::own_email(view, cause),
+            },
         }
     })?;
     Ok((found, failed_refunds))
@@ -145,8 +148,10 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
     let goes_elsewhere =
         |at: u8| found.refunds.get(usize::from(at)).is_some_and(|refund| refund.destination.is_some());
     let is_by_provider = |at: u8| {
-        let refund =
-            found.refunds.get(usize::from(at)).filter(|refund| !goes_elsewhere(at) && refund.amount > 0);
+        // The answer must not change when a refund is canceled later.
+        let has_money =
+            |refund: &&payment::Refund| refund.amount > 0 || refund.state == payment::RefundState::Canceled;
+        let refund = found.refunds.get(usize::from(at)).filter(has_money).filter(|_| !goes_elsewhere(at));
         let attempt = refund.and_then(|refund| payment::queries::attempt(&found, refund.payment));
         attempt.is_some_and(|attempt| attempt.provider != payment::Provider::Manual)
     };
@@ -167,7 +172,8 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
                 && settlement.refunds.clone().all(is_by_provider)
                 && (settlement.deduction, settlement.credit.total()) == (0, 0)
                 && one.lines.iter().all(|line| line.received == line.quantity)
-                && returns::texts::get(view, id)?.message(returns::Status::Closed).is_none();
+                && returns::texts::get(view, id)?.message(returns::Status::Closed).is_none()
+                && !has_withheld(view, id, &found)?;
             return Ok(if is_refund {
                 !is_plain && (goes_elsewhere(at) || is_by_provider(at))
             } else {
@@ -176,6 +182,32 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
         }
     }
     Ok(false)
+}
+
+/// Returns whether the command that closed a return has withheld a part of its value.
+fn has_withheld(view: &View<'_>, id: ReturnId, order: &order::Order) -> Result<bool, Fault> {
+    let closed = Some((Kind::Return(id.ordinal(), returns::Status::Closed), id.order()));
+    Ok(order::queries::timeline(view, id.order(), order)?.iter().any(|step| {
+        let events = || step.events.iter().map(|recorded| &recorded.event);
+        events().any(|event| notification(event) == closed)
+            && events().any(|event| matches!(event, Event::Payment(payment::Event::RefundWithheld { .. })))
+    }))
+}
+
+/// Returns the email of a return that was left to its refund, if this event cancels that refund.
+fn of_canceled_refund(view: &View<'_>, Cause { seq, event, .. }: Cause<'_>) -> Result<Option<Item>, Fault> {
+    let Event::Payment(payment::Event::RefundCanceled { order_id, refund_id, .. }) = event else {
+        return Ok(None);
+    };
+    let Some(found) = order::queries::get(view, *order_id)? else { return Ok(None) };
+    let is_its_first = |settlement: &returns::Settlement| {
+        settlement.refunds.clone().next() == refund_id.ordinal().checked_sub(1)
+    };
+    let one =
+        found.returns_with_ids(*order_id).find(|(_, one)| one.settlement.as_ref().is_some_and(is_its_first));
+    let Some((id, _)) = one else { return Ok(None) };
+    let kind = Kind::Return(id.ordinal(), returns::Status::Closed);
+    Ok(is_said_elsewhere(view, kind, *order_id)?.then_some(Item { seq, kind, order: *order_id }))
 }
 
 /// A refund of an exchange is recorded on both orders. Only the new order's email about its cause tells of it.

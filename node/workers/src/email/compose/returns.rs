@@ -96,7 +96,9 @@ impl Facts<'_> {
             }
         }
         sentences.extend(self.withheld()?);
-        if let Some(new) = settlement.exchange.map(|id| self.view.get::<Orders>(&id)).transpose()?.flatten() {
+        sentences.extend(self.lowered());
+        let paid_for = settlement.exchange.filter(|_| exchanged > 0);
+        if let Some(new) = paid_for.map(|id| self.view.get::<Orders>(&id)).transpose()?.flatten() {
             let amount = self.money(exchanged);
             let new = new.number.to_string();
             sentences.push(self.say("return_exchanged", &[("amount", &amount), ("new", &new)]));

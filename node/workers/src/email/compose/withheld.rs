@@ -15,6 +15,21 @@ impl Facts<'_> {
         self.withheld_on(&|id| id == self.id)
     }
 
+    /// Says what this command has taken from the order's unsent refunds.
+    pub(super) fn lowered(&self) -> Vec<String> {
+        let change = |event: &Event| match event {
+            Event::Payment(payment::Event::RefundCanceled { amount, .. }) => amount.amount,
+            Event::Payment(payment::Event::RefundCreated { refund_id, amount, .. })
+                if payment::queries::refund(self.order, *refund_id)
+                    .is_some_and(|it| it.origin != RefundOrigin::Provider) =>
+            {
+                -amount.amount
+            }
+            _ => 0,
+        };
+        self.reasons(self.order, self.events.iter().map(change).sum::<i64>().max(0))
+    }
+
     /// Says what the orders before this exchange have withheld.
     pub(super) fn withheld_earlier(&self) -> Result<Vec<String>, Fault> {
         self.withheld_on(&|id| id != self.id)
