@@ -1,7 +1,7 @@
 //! Payments and refunds as tables.
 
-use shop::payment::RefundReason;
-use shopnode_api_types::payment::{NextActionView, PurposeView};
+use shop::payment::{RefundClass, RefundReason};
+use shopnode_api_types::payment::{NextActionView, RefundView};
 
 use crate::table::{Cell, format_money};
 use crate::verb::{Layout, View};
@@ -26,7 +26,7 @@ pub const REFUNDS: Layout = table! {
     "FAILURE": text("failure") | dash(),
     "CHANGED": time("updated_at"),
     "ORIGIN": word("origin") | fixed("shop"),
-    "FOR": with("purpose", typed!(purpose)) | dash(),
+    "FOR": with("", typed!(purpose)),
 };
 
 pub const UNMATCHED: Layout = table! {
@@ -90,7 +90,13 @@ fn next_action(action: &NextActionView) -> Cell {
     }
 }
 
-fn purpose(purpose: &PurposeView) -> Cell {
+fn purpose(refund: &RefundView) -> Cell {
+    let purpose = match &refund.purpose {
+        _ if refund.unassigned => return Cell::text("unexplained"),
+        _ if refund.class == Some(RefundClass::Items) => return Cell::text("items"),
+        Some(purpose) => purpose,
+        None => return Cell::text("-"),
+    };
     let lines = purpose.lines.iter().map(|line| format!("{} × line {}", line.quantity, line.line));
     let rest = match purpose.reason {
         Some(RefundReason::PriceReduction) => "price reduction",
