@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{Evidence, edits};
 use crate::trade::{History, text};
@@ -28,7 +28,9 @@ fn check_with(evidence: &Evidence, is_given_up: impl Fn(&Value) -> bool) -> Resu
             .iter()
             .all(|(entries, late)| entries.len() <= 1 + edits(order) + late && are_distinct(entries));
         ensure!(is_once, "one_charge: {order} has the charges {charges:?}");
-        let refunds = evidence.entries(order, &["refund"]);
+        let mut refunds = evidence.entries(order, &["refund"]);
+        // Those from the dashboard have no metadata.
+        refunds.retain(|entry| entry["metadata"] != json!({}));
         ensure!(are_distinct(&refunds), "one_charge: a refund is paid twice: {refunds:?}");
     }
     let orders: BTreeSet<&str> = evidence.orders.iter().map(|order| text(order, "id")).collect();
