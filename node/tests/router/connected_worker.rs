@@ -235,14 +235,15 @@ async fn money_moves_once_although_responses_are_lost() {
         respond_by: None,
     });
     node.resume_later().await;
+    // The disputed money waits.
     let is_sent =
-        || node.order(id).refunds.iter().any(|it| (it.amount, it.state) == (200, RefundState::Succeeded));
+        || node.order(id).refunds.iter().any(|it| (it.amount, it.state) == (150, RefundState::Succeeded));
     until("the refund is sent again", is_sent).await;
     until("the dispute is found", || node.order(id).disputes().count() == 1).await;
     let refunds = Vec::from_iter(node.wallet.books().payment("0").refunds.iter().map(|it| it.amount.amount));
     assert_eq!(
         (node.wallet.books().captures, refunds, node.order(id).is_test()),
-        (1, vec![50, 100, 200], true)
+        (1, vec![50, 100, 150], true)
     );
 
     let mut connection = Box::new(node.connection());

@@ -310,7 +310,7 @@ async fn an_older_file_keeps_the_prices_of_an_import_that_has_expired() {
     let job = import(&shop, BEFORE, &cups(9)).await;
     assert_eq!(job["progress"]["failed"], 14, "{job:#}");
     refuses(&job, "any field may be newer");
-    assert_eq!(import(&shop, AFTER, &cups(15)).await["progress"]["updated"], 14);
+    assert_eq!(import(&shop, AFTER, &cups(15).replace("Cup", "Mug")).await["progress"]["updated"], 14);
 }
 
 #[tokio::test]

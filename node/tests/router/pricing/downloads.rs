@@ -150,7 +150,8 @@ async fn access_ends_with_the_last_unit_or_a_lost_dispute() {
     );
     assert_eq!(shop.access(&order).await, json!(["refunded", "granted"]));
     shop.refund_is(&order, 2, RefundStatus::Failed).await;
-    assert_eq!(shop.fetch(&link).await, "first edition");
+    // The buyer is still owed the money, not the file.
+    assert_eq!(shop.fetch(&link).await, "download_unavailable");
 
     let order = shop.paid_by_card().await;
     for (status, access) in [

@@ -78,7 +78,8 @@ async fn the_console_moves_only_the_amount_that_its_button_named() {
     for _ in 0..2 {
         assert_eq!(submit(&shop, &order, "mark-paid", "_amount=1000").await, 303);
     }
-    assert_eq!(submit(&shop, &order, "cancel", "_amount=0").await, 409);
+    let unpaid = format!("_order={}+2+2020-01-01T00:00:00Z", id(&shop.get(&order).await));
+    assert_eq!(submit(&shop, &order, "cancel", &unpaid).await, 412);
     assert_eq!(shop.get(&order).await["payment_status"], "paid");
 }
 

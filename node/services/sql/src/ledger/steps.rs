@@ -50,9 +50,10 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
     let amount = order.attempts.get(position).map_or(0, |attempt| attempt.amount);
     let refund = |amount, items| RefundOrder { order: id, amount, items }.into();
     // Staff often enter what they have just refunded in the dashboard.
-    if let Some(last) =
-        order.refunds.last().filter(|last| last.origin == RefundOrigin::Provider && random.random_ratio(1, 8))
-    {
+    if let Some(last) = order.refunds.last().filter(|last| {
+        last.origin == RefundOrigin::Provider
+            && random.random_ratio(1, if order.account.is_some() { 8 } else { 2 })
+    }) {
         return adjust(id, AdjustmentKind::PriceReduction { line: Some(units[0].0), amount: last.amount });
     }
     if let Some(at) =
@@ -66,6 +67,10 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         && random.random_ratio(1, 16)
     {
         return ReversePayment { payment, received: random.random_range(-amount..amount).max(0) }.into();
+    }
+    // Few orders are exchanges, and their refunds go back to the first order.
+    if order.exchange_of.is_some() && random.random_ratio(1, 4) {
+        return refund(Some(random.random_range(1..500)), RefundItems::default());
     }
     match random.random_range(0..64) {
         0..=1 => MarkSending {

@@ -6,14 +6,15 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 use shop::VERSIONS;
-use shop::ids::{OrderId, PaymentId};
+use shop::ids::{OrderId, PaymentId, RefundId};
 use shop::invoice::testing::settings;
 use shop::invoice::{Invoice, IssueInvoice, IssueOn};
 use shop::ledger::{Reason, entries};
 use shop::order::testing::{Desk, dashboard_refund, edit};
 use shop::order::{AdjustmentKind, CancelUnits, EraseOrders, ExemptionProof, FulfilOrder, Order, Status};
 use shop::payment::{
-    DisputeStatus, Purpose, RefundItems, RefundOrder, RefundState, Report, is_to_send, still_owed,
+    ClassifyRefund, DisputeStatus, Purpose, RefundClass, RefundItems, RefundOrder, RefundOrigin, RefundState,
+    Report, is_to_send, still_owed,
 };
 use shop::pricing::tax::{TaxLine, TaxReason};
 use shopnode_api_types::report::{SalesFigures, TaxBasis, TaxFigures};
@@ -44,9 +45,11 @@ fn held(order: &Order) -> i64 {
 }
 
 /// Returns what the buyer has paid in the end, once all that is due or owed has been sent.
+/// It includes what has gone back at the provider without a credit.
 fn price(order: &Order) -> i64 {
     let owed: i64 = still_owed(order).iter().map(Purpose::total).sum();
-    (order.captured() - order.refunding() - owed - lost(order)).max(0) + order.due().max(0)
+    let uncredited = if order.account.is_some() { order.uncredited() } else { 0 };
+    (order.captured() - order.refunding() - owed - lost(order) + uncredited).max(0) + order.due().max(0)
 }
 
 /// Checks that the parts of each entry add up, and that all entries add up to the order's money.
@@ -89,10 +92,16 @@ fn check(order: &Order) {
     // What a failed refund still owes is unknown while the bank holds the money, and below active version 10. There, the
     // sale also ignores disputes.
     let has_older_refund = order.refunds.iter().any(|refund| refund.repeats.is_none());
-    let is_unknown = (has_failure && (is_contested || has_older_refund))
+    // Below 12, a refund in the dashboard has lowered the sale before its items, and a failed refund may count it too.
+    let mut outside = order.account.iter().flat_map(|account| &account.outside);
+    let has_booked_advance = outside.any(|refund| refund.is_booked && refund.unused() > 0);
+    let is_unknown = (has_failure && (is_contested || has_older_refund || has_booked_advance))
         || (order.ledger.is_empty() && order.disputes().next().is_some());
     if order.status != Status::Canceled && !order.cancel_wanted && !is_unknown {
-        assert_eq!(all.total, price(order) + order.uncredited());
+        // What waits for a dispute has lowered the sale, and has not gone back.
+        let waiting = if is_contested && order.account.is_some() { order.balance().waiting } else { 0 };
+        let most = price(order);
+        assert!((most - waiting..=most).contains(&all.total), "{} instead of {most}", all.total);
     }
     if all.total == order.totals.total && order.status != Status::Canceled {
         assert_eq!(all.tax, order.totals.tax);
@@ -145,14 +154,15 @@ impl Drop for Witness<'_> {
     }
 }
 
-/// Plays the history of a new order and of its exchanges, and checks each step. Active version 10 begins at step `upgrade`.
-fn play(desk: &mut Desk, random: &mut StdRng, seed: u64, upgrade: usize) -> BTreeMap<OrderId, Order> {
-    desk.harness.active_version = if upgrade > 0 { 9 } else { VERSIONS.most };
+/// Plays the history of a new order and of its exchanges, and checks each step. It begins at the active version
+/// `oldest`, and is upgraded at step 30.
+fn play(desk: &mut Desk, random: &mut StdRng, seed: u64, oldest: u32) -> BTreeMap<OrderId, Order> {
+    desk.harness.active_version = oldest;
     let first = steps::place(desk, random);
     let mut orders = BTreeMap::from([(first, desk.order(first))]);
     for step in 0..50 {
         desk.harness.pass_millis(random.random_range(1..600_000));
-        if step == upgrade {
+        if step == 30 {
             desk.harness.active_version = VERSIONS.most;
         }
         let id = **Vec::from_iter(orders.keys()).choose(random).unwrap();
@@ -208,8 +218,8 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
             it.separate_test_orders = separates_tests;
         }));
         let mut money = 0;
-        for upgrade in [0, 0, 30].repeat(15) {
-            for (id, order) in play(desk, &mut random, seed, upgrade) {
+        for oldest in [VERSIONS.most, VERSIONS.most, 9, 11].repeat(12).into_iter().chain([11; 6]) {
+            for (id, order) in play(desk, &mut random, seed, oldest) {
                 // Whatever has not shipped is invoiced now, if anything is left of it.
                 _ = (order.status == Status::Open)
                     .then(|| desk.harness.run(IssueInvoice { order: id, replace: false }));
@@ -293,6 +303,8 @@ fn the_buyer_pays_the_same_in_any_order_of_steps() {
                 }
                 desk.harness.ok(FulfilOrder::new(id, vec![(0, 2), (1, 2)]));
                 chosen.shuffle(&mut random);
+                // A lost dispute covers the credits after it, but cannot take back the refunds before it.
+                chosen.sort_by_key(|step| is_by_card && *step == 10);
                 for step in &chosen {
                     desk.harness.ok(match step {
                         0 => take_back(id, 0, 0, None),
@@ -317,6 +329,11 @@ fn the_buyer_pays_the_same_in_any_order_of_steps() {
                         10 if is_by_card => steps::dispute(payment, 222, DisputeStatus::Lost),
                         _ => adjust(id, AdjustmentKind::PriceReduction { line: None, amount: 99 }),
                     });
+                }
+                let refunds = desk.order(id).refunds;
+                if let Some(at) = refunds.iter().position(|it| it.origin == RefundOrigin::Provider) {
+                    let refund = RefundId::of(id, at as u8 + 1);
+                    desk.harness.ok(ClassifyRefund { refund, class: RefundClass::Goodwill });
                 }
                 check(&desk.order(id));
                 price(&desk.order(id))
