@@ -139,6 +139,23 @@ async fn the_email_of_a_return_says_what_is_not_sent() {
 }
 
 #[tokio::test]
+async fn staff_answer_before_they_give_back_while_no_money_can_wait() {
+    for (version, has_form) in [(11, false), (12, true)] {
+        let shop = Shop::with(&[(2_000, 3)]).await;
+        shop.harness.core.active_version.store(version, std::sync::atomic::Ordering::Relaxed);
+        let order = shop.placed(json!({"payment": card()})).await;
+        shop.card_is(&order, PaymentStatus::Captured).await;
+        shop.act(&order, "fulfilments", units(0, 2)).await;
+        shop.refund_in_dashboard(&order, 4_000).await;
+        for form in ["return", "refund", "adjust", "items"] {
+            let page = open(&shop.harness, &format!("{}/{form}", console(&order))).await;
+            has(&page, &["What was it for?"]);
+            assert_eq!(page.contains(&format!("id=\"form-{form}\"")), has_form, "{form} at {version}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn canceling_an_exchange_names_the_card_of_the_first_order() {
     let (shop, order) = shipped_mugs().await;
     let exchange = shop.exchange_mug(&order).await;

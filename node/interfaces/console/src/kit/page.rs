@@ -243,6 +243,7 @@ impl Screen {
                        currency => page.settings.currency.as_str(),
                        zone => page.zone.iana_name().unwrap_or("UTC"),
                        weight_unit => Value::from(Serde(page.settings.weight_unit.unwrap_or_default())),
+                       has_balances => page.call.app.health.active_version() >= shop::version::BALANCE_SINCE,
                        member => name,
         help => super::directory::help(&page.call.path),
                        sends_email => app.sends_email(),
