@@ -34,7 +34,8 @@ impl Account {
         if self.webhooks.is_empty() || query.get("event_type").is_some_and(|kind| kind != REFUNDED) {
             found.clear();
         }
-        let (from, size) = (number(query, "start_index", 0)?, number(query, "page_size", 10)?);
+        let from = number(query, "start_index", 0)?;
+        let size = number(query, "page_size", 10)?;
         let page = found.iter().rev().skip(from).take(size);
         let events =
             Vec::from_iter(page.map(|it| json!({"event_type": REFUNDED, "resource": objects::refund(it)})));
@@ -48,8 +49,10 @@ impl Account {
     /// Lists only refunds, three hours after they were made.
     pub(super) fn list_transactions(&self, query: &Query) -> Outcome {
         require(self.shows_transactions, 403, "")?;
-        let (from_s, to_s) = (seconds(query, "start_date")?, seconds(query, "end_date")?);
-        let (page, size) = (number(query, "page", 1)?, number(query, "page_size", 100)?);
+        let from_s = seconds(query, "start_date")?;
+        let to_s = seconds(query, "end_date")?;
+        let page = number(query, "page", 1)?;
+        let size = number(query, "page_size", 100)?;
         let is_valid =
             (0..=31 * 24 * 3_600).contains(&(to_s - from_s)) && page >= 1 && (1..=500).contains(&size);
         require(is_valid, INVALID.0, INVALID.1)?;

@@ -40,7 +40,8 @@ impl PayPal {
 
     /// Events are listed at once, delivered or not. An app without a webhook may have none.
     async fn refund_events(&self, since: Timestamp, now: Timestamp) -> Result<Vec<Hint>, CallError> {
-        let (start, end) = (time(since.max(now.minus_millis(RANGE_MILLIS))), time(now));
+        let start = time(since.max(now.minus_millis(RANGE_MILLIS)));
+        let end = time(now);
         let filter =
             format!("event_type=PAYMENT.CAPTURE.REFUNDED&start_time={start}&end_time={end}&page_size=100");
         let mut query = filter.clone();
