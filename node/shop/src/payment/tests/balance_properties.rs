@@ -140,7 +140,7 @@ impl World {
         }
     }
 
-    /// Runs a step that may give something back for good, after a look-up, and checks that it stays within the balance.
+    /// Runs a step that may give something back permanently, after a look-up, and checks that it stays within the balance.
     fn give(&mut self, step: impl FnOnce(&mut Self)) {
         self.look_up();
         let before = self.received();
