@@ -41,7 +41,9 @@ summary() {
   while read -r name; do
     status=1 output=$STEP_RESULTS/$name.log
     printf '\n== what failed in %s\n' "$name"
-    { grep -E -A 2 'FAILED|panicked|Error|error[:[]|File ".*tests/' "$output" || cat "$output"; } | tail -n 30 | cut -c 1-200
+    # The frames of a backtrace name types such as `Error`, and would push the message out.
+    { grep -Ev '^(\[[a-z]+\] )? +([0-9]+:|at) ' "$output" | grep -E -A 2 'FAILED|panicked|Error|error[:[]|File ".*tests/' || cat "$output"; } |
+      tail -n 30 | cut -c 1-200
   done < <(awk '$2 == "FAILED" { print $1 }' "$STEP_RESULTS/steps")
   slowest_tests || true
   printf '\n== summary after %s s, with %s s of CPU unused\n' "$SECONDS" $(($(idle_seconds) - idle_before))
