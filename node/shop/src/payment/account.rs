@@ -39,6 +39,8 @@ pub enum CreditSource {
     Return(u8),
     /// Money that has gone back at the provider, or its rounding. Such a credit cannot be refused.
     Provider,
+    /// What a lost dispute had taken off the sale before active version 12. It lasts while the dispute stays lost.
+    Dispute,
 }
 
 impl Order {
@@ -80,10 +82,13 @@ impl Order {
     /// Returns the minor units that the buyer pays for the order after all credits.
     pub(crate) fn sale(&self) -> i64 {
         if self.is_ended() {
-            0
-        } else {
-            (self.totals.total - self.credits().iter().map(Credit::amount).sum::<i64>()).max(0)
+            return 0;
         }
+        let amounts = self.credits().iter().map(|credit| match credit.source {
+            CreditSource::Dispute => credit.amount().min(self.lost()),
+            _ => credit.amount(),
+        });
+        (self.totals.total - amounts.sum::<i64>()).max(0)
     }
 }
 

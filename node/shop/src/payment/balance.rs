@@ -92,6 +92,11 @@ impl Order {
         self.refunding() - self.paid_in_advance()
     }
 
+    /// Returns whether a credit has not gone back because the bank has, or may keep, that money.
+    pub(crate) fn has_disputed_credit(&self) -> bool {
+        self.attempts.iter().any(|attempt| attempt.withdrawn() > 0) && -self.unpaid() > self.balance().owed
+    }
+
     /// Returns the minor units by which credits have lowered what was due, instead of being refunded.
     pub fn credited(&self) -> i64 {
         if self.account.is_none() || self.is_ended() {
@@ -134,11 +139,11 @@ impl Order {
         (0..self.attempts.len()).map(|position| super::settle::refundable_of(self, position)).sum()
     }
 
-    fn settled(&self) -> i64 {
+    pub(super) fn settled(&self) -> i64 {
         self.attempts.iter().map(Attempt::settled).sum()
     }
 
-    fn lost(&self) -> i64 {
+    pub(super) fn lost(&self) -> i64 {
         self.attempts.iter().map(Attempt::lost).sum()
     }
 }

@@ -87,8 +87,14 @@ impl Order {
         refunds.map(|it| if it.answer.is_none() { it.amount } else { it.unused() }).sum()
     }
 
+    /// Returns the minor units that the ledger has as goodwill until their items are entered. A refund that is known to be for
+    /// items first makes up for the refunds that have failed.
     pub(super) fn booked_in_advance(&self) -> i64 {
-        self.outside_refunds().iter().filter(|it| it.is_booked).map(OutsideRefund::unused).sum()
+        let booked = || self.outside_refunds().iter().filter(|it| it.is_booked);
+        let all: i64 = booked().map(OutsideRefund::unused).sum();
+        let unanswered: i64 = booked().filter(|it| it.answer.is_none()).map(OutsideRefund::unused).sum();
+        let beyond_credits = self.sale() - self.settled() + self.refunding();
+        beyond_credits.max(unanswered).min(all)
     }
 
     /// Notes that a credit covers `amount` minor units: first of the refunds that are known to be for items.

@@ -526,7 +526,8 @@ fn states() -> Vec<crate::Golden> {
 fn account() -> shop::payment::Account {
     use shop::payment::{Account, Credit, CreditSource, OutsideRefund};
 
-    let sources = [CreditSource::Request, CreditSource::Return(1), CreditSource::Provider];
+    let sources =
+        [CreditSource::Request, CreditSource::Return(1), CreditSource::Provider, CreditSource::Dispute];
     let credit =
         |source| Credit { source, purpose: Purpose { goodwill: 5, ..Purpose::default() }, returns: 2 };
     let answer = Some(RefundClass::Items);

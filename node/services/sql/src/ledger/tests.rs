@@ -92,14 +92,17 @@ fn check(order: &Order) {
     // What a failed refund still owes is unknown while the bank holds the money, and below active version 10. There, the
     // sale also ignores disputes.
     let has_older_refund = order.refunds.iter().any(|refund| refund.repeats.is_none());
-    // Below 12, a refund in the dashboard has lowered the sale before its items, and a failed refund may count it too.
-    let mut outside = order.account.iter().flat_map(|account| &account.outside);
-    let has_booked_advance = outside.any(|refund| refund.is_booked && refund.unused() > 0);
-    let is_unknown = (has_failure && (is_contested || has_older_refund || has_booked_advance))
+    let is_unknown = (has_failure && (is_contested || has_older_refund))
         || (order.ledger.is_empty() && order.disputes().next().is_some());
     if order.status != Status::Canceled && !order.cancel_wanted && !is_unknown {
-        // What waits for a dispute has lowered the sale, and has not gone back.
-        let waiting = if is_contested && order.account.is_some() { order.balance().waiting } else { 0 };
+        // What waits has lowered the sale, and has not gone back: for a dispute, or for the answer about an older refund.
+        let mut outside = order.account.iter().flat_map(|account| &account.outside);
+        let is_asked = outside.any(|refund| refund.is_booked && refund.answer.is_none());
+        let waiting = if is_contested && order.account.is_some() || has_failure && is_asked {
+            order.balance().waiting
+        } else {
+            0
+        };
         let most = price(order);
         assert!((most - waiting..=most).contains(&all.total), "{} instead of {most}", all.total);
     }

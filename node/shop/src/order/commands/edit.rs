@@ -208,6 +208,12 @@ impl EditOrder {
                 &mut removed,
                 !adds_goods && !storage::planted!("edit-keeps-unused-shipping"),
             );
+            if order.sale() > before.sale() && before.has_disputed_credit() {
+                let detail = detail!(
+                    "this order's credit is disputed money, and cannot pay for more: place a new order"
+                );
+                return Err(Rejection::at(Code::Conflict, "/add", detail).into());
+            }
             let payout = Payout::since(&before.balance(), &order);
             let refunds = payout.refunds(&order);
             edit.refunds.end = (order.refunds.len() + refunds.len()) as u8;

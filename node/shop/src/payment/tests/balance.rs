@@ -236,6 +236,60 @@ fn an_order_from_version_11_keeps_its_documents_and_its_open_question() {
     assert_eq!((bought.given_back(), bought.desk.documents(bought.id)), (0, documents));
 }
 
+/// Returns an order of 104.90 from version 11, whose refund for a cup of 20.00 has failed.
+fn with_failed_refund_from_version_11(before_failure: impl FnOnce(&mut Bought)) -> Bought {
+    let mut bought = Bought::at_version(11, &[("CUP", 5)]).ship(&[]);
+    bought.take_back(0, Way::Card).unwrap();
+    let report = |status| refund_report(RefundId::of(bought.id, 1), status, 2_000);
+    let (succeeded, failed) = (report(RefundStatus::Succeeded), report(RefundStatus::Failed));
+    bought.desk.observe(succeeded, Source::Webhook);
+    before_failure(&mut bought);
+    bought.desk.observe(failed, Source::Webhook);
+    bought.desk.harness.active_version = VERSIONS.most;
+    bought
+}
+
+#[test]
+fn an_older_refund_in_the_dashboard_that_pays_a_failed_one_lowers_the_sale_once() {
+    for (was_answered, answer, price) in
+        [(false, Items, 8_490), (true, Items, 8_490), (true, Goodwill, 7_990)]
+    {
+        let mut bought = with_failed_refund_from_version_11(|bought| {
+            let outside = bought.hear(500);
+            if was_answered {
+                bought.answer(outside, Items);
+            }
+        });
+        assert_eq!(bought.invoiced(), 7_990);
+        bought.answer(RefundId::of(bought.id, 2), answer);
+        bought.desk.harness.ok(goodwill(bought.id, Some(bought.order().balance().owed)));
+        assert_eq!((10_490 - bought.order().refunding(), bought.invoiced()), (price, price));
+    }
+}
+
+#[test]
+fn an_appeal_that_is_won_does_not_add_to_an_older_failed_refund() {
+    for lost in [500, 9_000] {
+        let mut bought = with_failed_refund_from_version_11(|_| {});
+        bought.desk.harness.active_version = 11;
+        bought.dispute(lost, Lost);
+        bought.desk.harness.active_version = VERSIONS.most;
+        bought.dispute(lost, Won);
+        assert_eq!((bought.given_back() + bought.order().balance().owed, bought.invoiced()), (2_000, 8_490));
+    }
+}
+
+#[test]
+fn money_that_a_dispute_has_taken_does_not_pay_for_added_items() {
+    for status in [NeedsResponse, Lost] {
+        let mut bought = five_cups();
+        bought.dispute(10_490, status);
+        bought.desk.harness.ok(edit(bought.id, &[("CUP", 1)], &[(0, 1)]));
+        bought.desk.harness.ok(CancelUnits { order: bought.id, lines: vec![(0, 1)] });
+        assert_eq!(bought.desk.harness.refused(edit(bought.id, &[("CUP", 1)], &[])).code, Code::Conflict);
+    }
+}
+
 #[test]
 fn a_refund_to_an_expired_gift_card_can_be_spent() {
     let mut desk = Desk::new();

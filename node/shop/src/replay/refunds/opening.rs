@@ -4,7 +4,9 @@ use super::repetition::owed_after;
 use super::standing::with_debts;
 use crate::ledger::Standing;
 use crate::order::Order;
-use crate::payment::{Account, Attempt, Credit, CreditSource, OutsideRefund, Purpose, Refund, RefundState};
+use crate::payment::{
+    Account, Attempt, Credit, CreditSource, OutsideRefund, Purpose, Refund, RefundClass, RefundState,
+};
 
 pub(crate) fn account(order: &Order) -> Account {
     if order.refunds.is_empty() && order.reductions_of_due().next().is_none() && order.edits.is_empty() {
@@ -19,32 +21,36 @@ pub(crate) fn account(order: &Order) -> Account {
     let mut credits = Vec::from_iter(credits(&whole));
     let owed: i64 = owed_after(order, Attempt::lost).iter().map(Purpose::total).sum();
     let is_due = order.due() > 0 && order.due() >= owed;
+    let without_loss = Standing::after(&whole, whole.refunding()).goodwill;
     let standing = if is_due {
         // What a lost dispute has returned must not pay for what is due now.
         let owing = with_debts(order, Attempt::lost);
-        Standing::after(&owing, owing.refunding())
+        Standing::after(&owing, owing.refunding()).goodwill
     } else if owed > 0 {
         // Nor must the loss pay a debt that the buyer is owed in spite of it.
-        Standing::of_version_11(order)
+        Standing::of_version_11(order).goodwill
     } else {
-        Standing::after(&whole, whole.refunding())
+        without_loss
     };
+    let loss = if is_due { 0 } else { standing - without_loss };
     let settlements = order.returns.iter().filter_map(|one| one.settlement.as_ref()).filter(|_| !is_due);
     let withheld: i64 = settlements.map(|settlement| settlement.withheld.total()).sum();
-    let mut goodwill = standing.goodwill - order.bad_debt();
+    let mut goodwill = standing - order.bad_debt();
     if !is_due {
         goodwill = goodwill.max(0);
     }
     for refund in &mut outside {
+        // It may have made up for a failed refund, so staff are asked again.
+        refund.answer.take_if(|class| *class == RefundClass::Items && whole.refunding() > order.refunding());
         // One that has repeated a failed refund has not lowered the sale again.
         refund.is_booked = refund.unused() <= goodwill;
         goodwill -= if refund.is_booked { refund.unused() } else { 0 };
     }
     let sale = (Standing::of_items(&whole).goodwill - goodwill - withheld).max(0);
     let goodwill = order.totals.total - credits.iter().map(Credit::amount).sum::<i64>() - sale;
-    if goodwill != 0 {
+    for (source, goodwill) in [(CreditSource::Provider, goodwill - loss), (CreditSource::Dispute, loss)] {
         let purpose = Purpose { goodwill, ..Purpose::default() };
-        credits.push(Credit { source: CreditSource::Provider, purpose, returns: 0 });
+        credits.extend((goodwill != 0).then_some(Credit { source, purpose, returns: 0 }));
     }
     Account { credits, outside }
 }
