@@ -133,6 +133,9 @@ pub enum Fault {
         /// The reason.
         detail: String,
     },
+    /// A view was open while too much was committed. Only its reader fails, not the node.
+    #[error("the shop has changed too much during a read. Repeat it when the shop is less busy")]
+    ViewExpired,
     /// A received copy that differs from what was sent, or has an unknown format. Only the copy is lost, not
     /// the node.
     #[error("the received copy cannot be used: {detail}. Request it again")]
@@ -233,6 +236,7 @@ impl Fault {
         Fault::SecondWriter { .. } => "storage_second_writer",
         Fault::DigestMismatch { .. } => "storage_digest_mismatch",
         Fault::ExportLost { .. } => "storage_export_lost",
+        Fault::ViewExpired => "storage_view_expired",
         Fault::BadCopy { .. } => "storage_bad_copy",
         Fault::TooManyExports { .. } => "storage_too_many_exports",
         Fault::Incomplete { .. } => "storage_incomplete",

@@ -60,7 +60,7 @@ impl Store {
     ) -> Result<RebuildReport, Fault> {
         let (mut export, old) = {
             let view = self.view();
-            (view.export()?, view.current.engine.clone())
+            (view.export()?, view.engine.clone())
         };
         let size_before = old.size_bytes()?;
         let generation = self.generations.create().map_err(not_written)?;

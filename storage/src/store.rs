@@ -8,11 +8,13 @@ use crate::digest::{DigestBuilder, Digests};
 use crate::engine::{Batch, Direction, Engine, KeyRange, Raw};
 use crate::fault::Fault;
 use crate::generations::{Generations, MemoryDisk, NoGenerations};
-use crate::key::{FIRST_REPLICATED_PREFIX, LAST_REPLICATED_PREFIX, Scope, is_replicated};
+use crate::history::Moment;
+use crate::key::{FIRST_REPLICATED_PREFIX, LAST_REPLICATED_PREFIX, is_replicated};
 use crate::snapshot::{Export, ExportLimits, Incoming, Received, SharedExport};
+use crate::table::TableId;
 use crate::txn::{Txn, Written};
 use crate::view::View;
-use crate::watch::{Journal, Watch};
+use crate::watch::{Journal, Watch, WatchPosition};
 use crate::writer_cache::WriterCache;
 
 /// The key of the digests: prefix `0x00`, scope 0, record 1.
@@ -24,6 +26,7 @@ pub const MAX_OPEN_EXPORTS: usize = 8;
 /// The state, with one writer and many readers. Share it in an `Arc`: after an install, every holder sees the
 /// new state.
 pub struct Store {
+    /// Readers hold the lock only to open a view.
     pub(crate) current: RwLock<Current>,
     exports: Mutex<Vec<Weak<SharedExport>>>,
     watches: Mutex<Vec<Weak<Journal>>>,
@@ -35,9 +38,8 @@ pub struct Store {
 /// The fields that a commit replaces.
 pub(crate) struct Current {
     pub(crate) engine: Arc<dyn Engine>,
-    pub(crate) digests: Digests,
-    /// Counts commits and installs. A transaction that began before the latest one is refused.
-    pub(crate) commits: u64,
+    /// A transaction that began at an earlier one is refused.
+    pub(crate) moment: Arc<Moment>,
 }
 
 impl Store {
@@ -61,7 +63,7 @@ impl Store {
             }
             None => Digests::default(),
         };
-        let current = RwLock::new(Current { engine, digests, commits: 0 });
+        let current = RwLock::new(Current { engine, moment: Moment::first(0, digests) });
         let (exports, watches, writer_cache) = Default::default();
         Ok(Store { current, exports, watches, writer_cache, generations })
     }
@@ -69,11 +71,11 @@ impl Store {
     /// Begins a transaction over the current state. Only the one writer may call it.
     pub fn begin(&self) -> Txn<'_> {
         let current = self.read();
-        let cache = std::mem::take(&mut *self.writer_cache()).valid_at(current.commits);
-        Txn::new(current.engine.clone(), current.commits, cache)
+        let cache = std::mem::take(&mut *self.writer_cache()).valid_at(current.moment.number);
+        Txn::new(current.engine.clone(), current.moment.number, cache)
     }
 
-    /// Makes all changes of the transaction visible, in one batch with the digests. It waits for open views.
+    /// Makes all changes of the transaction visible, in one batch with the digests. Open views do not see them.
     /// The changes are durable only after [`flush`](Store::flush).
     pub fn commit(&self, txn: Txn<'_>) -> Result<(), Fault> {
         // Hash before readers have to wait, and free memory after they go on.
@@ -85,30 +87,45 @@ impl Store {
             return Ok(());
         }
         engine.make_room()?;
+        let written = Arc::new(written);
         let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
-        if current.commits != began {
-            return Err(Fault::SecondWriter { began, found: current.commits });
+        if current.moment.number != began {
+            return Err(Fault::SecondWriter { began, found: current.moment.number });
         }
+        let unneeded = current.moment.record(&written);
         self.publish(&written);
         self.tell_watches(|journal| journal.note(&written));
         current.engine.commit(batch)?;
-        current.digests = digests;
-        current.commits += 1;
-        let commit = current.commits;
+        current.moment = current.moment.next(digests);
         drop(current);
-        cache.apply(&written, commit);
+        drop(unneeded);
+        cache.apply(&written, began + 1);
         *self.writer_cache() = cache;
         Ok(())
     }
 
-    /// Opens a consistent view for one bounded query, in [`Scope::NODE`] unless changed.
+    /// Opens a view of the last commit, in [`Scope::NODE`](crate::Scope::NODE) unless changed.
     pub fn view(&self) -> View<'_> {
-        View { store: self, current: self.read(), scope: Scope::NODE }
+        View::of(self, &self.read())
+    }
+
+    /// Opens a view, and starts to collect the keys of these tables that change after it.
+    pub fn watch(&self, tables: &[TableId], max_bytes: usize) -> (View<'_>, Watch) {
+        let watch = Watch::new(tables, max_bytes);
+        let current = self.read();
+        self.watches.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&watch.0));
+        (View::of(self, &current), watch)
+    }
+
+    /// Opens a view, and returns the position of the watch at its moment. The view does not show the changes of later keys.
+    pub fn view_with(&self, watch: &Watch) -> (View<'_>, WatchPosition) {
+        let current = self.read();
+        (View::of(self, &current), watch.position())
     }
 
     /// Returns the digests as of the last commit.
     pub fn digest(&self) -> Digests {
-        self.read().digests.clone()
+        self.read().moment.digests.clone()
     }
 
     /// Returns once everything committed before is durable. Commits continue meanwhile.
@@ -203,8 +220,9 @@ impl Store {
         self.generations.adopt(&generation)?;
         generation.adopted = true;
         let before = std::mem::replace(&mut current.engine, generation.engine.clone());
-        current.digests = digests;
-        current.commits += 1;
+        current.moment = Moment::first(current.moment.number + 1, digests);
+        // Open exports read the previous engine, which no longer changes. Pre-images of the copy would spoil them.
+        self.exports.lock().unwrap_or_else(PoisonError::into_inner).clear();
         self.tell_watches(Journal::note_gap);
         // Closing the old engine takes time; readers need not wait for it.
         drop(current);
@@ -217,33 +235,28 @@ impl Store {
         ExportLimits::spilling_to(self.generations.spill_dir())
     }
 
-    pub(crate) fn open_export(&self, current: &Current, limits: ExportLimits) -> Result<Export, Fault> {
+    pub(crate) fn open_export(&self, view: &View<'_>, limits: ExportLimits) -> Result<Export, Fault> {
+        // No commit may come between those that the view has missed and those that the export gets by itself.
+        let current = self.read();
         let mut exports = self.exports.lock().unwrap_or_else(PoisonError::into_inner);
         exports.retain(|export| export.strong_count() > 0);
         if exports.len() >= MAX_OPEN_EXPORTS {
             return Err(Fault::TooManyExports { limit: MAX_OPEN_EXPORTS });
         }
-        let export = Export::new(current.engine.clone(), current.digests.clone(), limits);
-        exports.push(Arc::downgrade(export.shared()));
+        let export = Export::new(view.engine.clone(), view.digests().clone(), limits);
+        for written in view.moment.commits_after(view.moment.number)? {
+            export.shared().publish(pre_images(&written));
+        }
+        if view.moment.has_same_history(&current.moment) {
+            exports.push(Arc::downgrade(export.shared()));
+        }
         Ok(export)
     }
 
     /// Passes the pre-images of a commit to every open export.
     fn publish(&self, written: &Written) {
         let mut exports = self.exports.lock().unwrap_or_else(PoisonError::into_inner);
-        exports.retain(|export| match export.upgrade() {
-            Some(export) => {
-                let changed =
-                    written.iter().filter(|(key, slot)| is_replicated(key[0]) && slot.old != slot.new);
-                export.publish(changed.map(|(key, slot)| (key, &slot.old)));
-                true
-            }
-            None => false,
-        });
-    }
-
-    pub(crate) fn add_watch(&self, watch: &Watch) {
-        self.watches.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&watch.0));
+        exports.retain(|export| export.upgrade().inspect(|it| it.publish(pre_images(written))).is_some());
     }
 
     fn tell_watches(&self, tell: impl Fn(&Journal)) {
@@ -265,6 +278,12 @@ impl Store {
         // consistent.
         self.current.read().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Returns the replicated records that a commit changes, with their values before it.
+fn pre_images(written: &Written) -> impl Iterator<Item = (&Raw, &Option<Raw>)> {
+    let changed = written.iter().filter(|(key, slot)| is_replicated(key[0]) && slot.old != slot.new);
+    changed.map(|(key, slot)| (key, &slot.old))
 }
 
 /// Returns the digests that are stored in an engine, if any.

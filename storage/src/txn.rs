@@ -22,7 +22,7 @@ pub(crate) type Written = BTreeMap<Raw, Slot>;
 /// The change of one key.
 #[derive(Debug, Clone)]
 pub(crate) struct Slot {
-    /// The value in the engine, for replicated tables only: digests and exports need it.
+    /// The value in the engine: digests, views and exports need it.
     pub(crate) old: Option<Raw>,
     /// The new value; `None` deletes the record.
     pub(crate) new: Option<Raw>,
@@ -129,7 +129,7 @@ impl<'s> Txn<'s> {
         })
     }
 
-    /// Sets a record, whether it exists or not. For a replicated table, it reads the old value once.
+    /// Sets a record, whether it exists or not. It reads the old value once.
     pub fn put<T: Table>(&mut self, key: &T::Key, value: &T::Value) -> Result<(), Fault> {
         let key = table_key::<T>(self.scope, key)?;
         let new = Raw::from(value.encode()?);
@@ -137,7 +137,7 @@ impl<'s> Txn<'s> {
         if let Some((key, slot)) = self.slot(&key) {
             self.change(key, slot.old, Some(new));
         } else {
-            let old = if is_replicated(T::PREFIX) { self.stored(&key)? } else { None };
+            let old = self.stored(&key)?;
             self.change(key.into(), old, Some(new));
         }
         Ok(())

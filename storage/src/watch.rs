@@ -8,8 +8,8 @@ use crate::txn::Written;
 
 /// The changed keys of some tables, in commit order. A key appears once for each commit that changed it.
 ///
-/// A commit notes its keys before any view can see it. So while a view is open, the watch has exactly the changes up
-/// to that view.
+/// A commit notes its keys before any view can see it. [`Store::view_with`](crate::Store::view_with) tells which of them a
+/// view shows.
 pub struct Watch(pub(crate) Arc<Journal>);
 
 pub(crate) struct Journal {
@@ -131,7 +131,7 @@ mod tests {
     #[test]
     fn a_watch_has_the_changed_keys_of_its_tables() {
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
-        let watch = store.view().watch(&[TableId::of::<Numbers<0x20>>()], 1024);
+        let (_, watch) = store.watch(&[TableId::of::<Numbers<0x20>>()], 1024);
         put::<0x20>(&store, 2, 1);
         put::<0x21>(&store, 3, 1);
         put::<0x20>(&store, 2, 1);
@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn a_full_watch_and_a_new_state_leave_a_gap() {
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
-        let watch = store.view().watch(&[TableId::of::<Numbers<0x20>>()], 20);
+        let (_, watch) = store.watch(&[TableId::of::<Numbers<0x20>>()], 20);
         (0..2).for_each(|key| put::<0x20>(&store, key, 1));
         assert!(watch.position().is_half_full && !watch.position().has_gap);
         put::<0x20>(&store, 2, 1);

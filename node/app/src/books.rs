@@ -147,7 +147,7 @@ async fn current_settings(call: &Call) -> Result<(TimeZone, Invoicing, Option<Ta
     Ok(read.await?.value)
 }
 
-/// Each view ends before its rows are written, because commits wait for it.
+/// Each view ends before its rows are written, because it would expire while a slow client reads.
 fn write_file(app: &App, sheets: &Sheets, books: &Books, file: BooksFile, out: impl Write) -> io::Result<()> {
     match file {
         BooksFile::Summary => sheets.summary(out, &books.report),

@@ -140,7 +140,7 @@ pub(crate) fn csv_of<K: Send + 'static>(
         let mut csv = Csv::new(out)?;
         csv.row(sheet.header(&context))?;
         for key in &keys {
-            // The view ends before the rows are written, because commits wait for it.
+            // The view ends before the rows are written, because it would expire while a slow client reads.
             let rows = app.read_now(|view| Ok(sheet.rows(view, key, &context)?));
             for row in rows.map_err(|problem| io::Error::other(problem.code().as_str()))?.value {
                 csv.row(row)?;

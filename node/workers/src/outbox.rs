@@ -12,7 +12,7 @@ use storage::{Fault, View};
 pub use self::calls::{Called, Calls};
 use crate::context::{WorkerContext, WorkerError};
 
-/// The most batches of events that are read in one view. An open view delays commits.
+/// The most batches of events that are read in one view.
 pub const BATCHES_PER_READ: usize = 250;
 /// The most such reads in one pass, each with its command.
 pub const READS_PER_PASS: usize = 10;

@@ -10,3 +10,4 @@ mod engines_agree;
 mod install;
 mod rebuild;
 mod segments;
+mod views;

@@ -16,7 +16,7 @@ use storage::{BlobHash, Direction, KeyRange, Read, ReadBytes, Span, TableId, Vie
 use super::deleted_images::{catch_up, submit};
 
 const EVERY: Duration = Duration::from_secs(60 * 60);
-/// Commits wait for an open view, so records are read in steps.
+/// A view that stays open holds memory, so records are read in steps.
 const RECORDS_PER_READ: usize = 1_000;
 const BYTES_PER_READ: usize = 256 << 10;
 /// Further uploads wait for the next search.

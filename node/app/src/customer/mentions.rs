@@ -17,7 +17,7 @@ use shopnode_sql::{Lane, lists};
 
 use crate::table_search::search_table;
 
-/// An open view delays commits.
+/// A view that stays open holds memory.
 const ORDERS_PER_VIEW: usize = 100;
 
 /// A record, and what it says about the person as a recipient.

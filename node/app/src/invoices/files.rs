@@ -146,7 +146,6 @@ fn write_archive(app: &App, ids: &[InvoiceId], out: BodyWriter) -> io::Result<()
     let mut archive = ZipWriter::new_stream(out);
     let mut names = BTreeSet::new();
     for id in ids {
-        // The view ends before the document is rendered, because commits wait for it.
         let found = app.read_now(|view| Ok(Document::read(view, get(view, *id)?)?));
         let document = found.map_err(|problem| io::Error::other(problem.code().as_str()))?.value;
         let invoice = &document.invoice;

@@ -12,7 +12,7 @@ use shopnode_api_types::{Cursor, Page, PageQuery};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult};
 use storage::{Read, Span};
 
-/// Commits wait for an open view, so SKUs are searched in steps.
+/// A view that stays open holds memory, so SKUs are searched in steps.
 const SKUS_PER_READ: usize = 1_000;
 const ORDERS_PER_READ: usize = 500;
 /// A shop with more orders than this many steps read is assumed to have a buyer of the file.

@@ -19,7 +19,7 @@ pub use self::report::report;
 use crate::catalog::deleted_images::submit;
 use crate::telemetry::nodes::members;
 
-/// An open view delays commits.
+/// A view that stays open holds memory.
 const BATCHES_PER_READ: usize = 100;
 const READS_PER_UPDATE: usize = 100;
 

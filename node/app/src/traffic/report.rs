@@ -15,7 +15,7 @@ use super::{blocking, uncommitted, update};
 use crate::reports::days;
 use crate::telemetry::nodes::enrolled;
 
-/// An open view delays commits.
+/// A view that stays open holds memory.
 const DAYS_PER_READ: usize = 50;
 
 /// Returns the traffic of a period.

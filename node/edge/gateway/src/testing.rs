@@ -26,7 +26,7 @@ use shopnode_backup::BackupService;
 use shopnode_base::clock::{SystemClock, random};
 use shopnode_base::config::Config;
 use shopnode_base::secrets::SealKey;
-use shopnode_base::terms::{Consistency, STORE};
+use shopnode_base::terms::Consistency;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
 use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, SearchResult};
@@ -39,7 +39,9 @@ use shopnode_integrations::stripe::webhook::{SigningSecrets, WebhookSecrets};
 use shopnode_telemetry::Metrics;
 use shopnode_telemetry::store::Query;
 use shopnode_telemetry::traffic::TrafficRequest;
-use storage::{BlobHash, BlobStore, Fault, MemoryEngine, Store, View};
+use storage::{
+    BlobHash, BlobStore, Fault, MemoryEngine, ReadBytes as _, Scope, Store, Table, Value as _, View,
+};
 
 use crate::pipeline::Pipeline;
 use crate::state::app::{App, Resources};
@@ -48,13 +50,24 @@ use crate::steps::guard::{Countries, Guard};
 use crate::upstream::UpstreamProxy;
 use crate::{Problem, Reader};
 
+/// The index of the last command, in a local table, so that each view has its own.
+#[derive(serde::Serialize, serde::Deserialize)]
+struct Applied(u64);
+storage::versioned!(Applied, 1);
+
+impl Table for Applied {
+    const PREFIX: u8 = 0x0f;
+    const NAME: &'static str = "applied";
+    type Key = ();
+    type Value = Applied;
+}
+
 /// Applies commands to the shop at once.
 pub struct Direct {
     store: Arc<Store>,
     shop: Mutex<(Shop, u64)>,
     known: CredentialCache,
     changes: Changes,
-    /// Not under the lock of the shop: open views read it, and a commit under the lock waits until views are closed.
     applied: AtomicU64,
     clock: SystemClock,
     /// How far the time in the log is behind the clock, in milliseconds.
@@ -101,11 +114,13 @@ impl Direct {
         self.changes.record_command(entry.index, &envelope.command);
         self.log_bytes.fetch_add(payload.len(), Ordering::Relaxed);
         self.state_bytes.fetch_add(tx.written_bytes(), Ordering::Relaxed);
+        tx.set_scope(Scope::NODE);
+        tx.put::<Applied>(&(), &Applied(entry.index)).unwrap();
         self.store.commit(tx).unwrap();
         self.known.committed(&emitted);
         if changes_signing(&envelope.command) {
             self.known.signing_changed();
-            self.known.read_salt(&self.store.view().in_scope(STORE)).unwrap();
+            self.known.read_salt(&self.store).unwrap();
         }
         self.applied.store(entry.index, Ordering::Release);
         reply
@@ -164,8 +179,9 @@ impl Core for Direct {
         &self.store
     }
 
-    fn applied_index(&self, _: &View<'_>) -> Result<u64, Fault> {
-        Ok(self.applied.load(Ordering::Acquire))
+    fn applied_index(&self, view: &View<'_>) -> Result<u64, Fault> {
+        let stored = view.get_bytes(&[Applied::PREFIX, 0, 0, 0, 0])?;
+        stored.map_or(Ok(0), |bytes| Ok(Applied::decode(&bytes)?.0))
     }
 
     fn applied(&self) -> u64 {

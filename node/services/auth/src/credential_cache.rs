@@ -15,7 +15,8 @@ use shop::user::{self, ApiKey, Client};
 use shop::{Command, Event};
 use shopnode_base::clock::random;
 use shopnode_base::secrets::TokenSalt;
-use storage::{Fault, Read, View};
+use shopnode_base::terms::STORE;
+use storage::{Fault, Read, Store};
 
 /// The maximum number of clients, and of keys, in the cache. One more clears it, which is rare and simpler than an
 /// order of use.
@@ -93,11 +94,14 @@ impl CredentialCache {
         self.salt.clone()
     }
 
-    /// Reads the salt of tokens again. The view keeps commits out meanwhile, so an older salt cannot replace a newer one.
+    /// Reads the salt of tokens again.
     ///
     /// # Errors
     /// When it cannot be read. The salt is then a random one, so that no ended token works again.
-    pub fn read_salt(&self, state: &View<'_>) -> Result<(), Fault> {
+    pub fn read_salt(&self, store: &Store) -> Result<(), Fault> {
+        // One reader at a time, so that an older salt cannot replace a newer one.
+        let _turn = self.memory();
+        let state = store.view().in_scope(STORE);
         let stored = state.get::<user::TokenSalts>(&()).inspect_err(|_| self.salt.set(random().ok()))?;
         self.salt.set(stored.map(|stored| stored.salt));
         Ok(())

@@ -51,8 +51,8 @@ impl ReadModel {
     pub async fn check(&self, deadline: Instant) -> Result<Check, Error> {
         let replica = self.shared.replica.clone();
         let (watch, index) = {
-            let view = replica.store.view();
-            (view.watch(&record::source_ids(), WATCH_BYTES), (replica.index_of)(&view)?)
+            let (view, watch) = replica.store.watch(&record::source_ids(), WATCH_BYTES);
+            (watch, (replica.index_of)(&view)?)
         };
         self.reach(index, deadline).await?;
         Ok(Check { snapshot: self.snapshot(Lane::Long, deadline).await?, replica, watch })
@@ -102,8 +102,8 @@ impl Comparison<'_> {
             let mut after: Option<Raw> = None;
             loop {
                 let (records, noted) = {
-                    let view = store.view();
-                    (source.scan(&view, after.as_deref())?, self.watch.position().noted)
+                    let (view, position) = store.view_with(&self.watch);
+                    (source.scan(&view, after.as_deref())?, position.noted)
                 };
                 let is_compared = |key: &[u8]| {
                     let is_passed =

@@ -9,9 +9,9 @@ use storage::{Digests, Direction, Fault, KeyRange, Raw, ReadBytes, TableId, Valu
 use crate::schema::{Row, Rows, Table};
 use crate::tables::SOURCES;
 
-/// The most records and bytes that are read in one view, because commits wait for it.
+/// The most records and bytes in one step of a scan.
 const SCAN_RECORDS: usize = 256;
-pub(crate) const VIEW_BYTES: usize = 256 << 10;
+const SCAN_BYTES: usize = 256 << 10;
 
 /// A table of the state whose records have rows. The rows depend on the record alone.
 pub(crate) trait Projected: storage::Table {
@@ -70,7 +70,7 @@ impl Source {
             let (key, value) = record?;
             bytes += value.len();
             records.push((key, value));
-            if records.len() == SCAN_RECORDS || bytes >= VIEW_BYTES {
+            if records.len() == SCAN_RECORDS || bytes >= SCAN_BYTES {
                 break;
             }
         }

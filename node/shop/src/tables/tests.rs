@@ -56,7 +56,7 @@ fn keys<T: Rules<Key = u8>>(harness: &Harness, span: Span<T>) -> Vec<u8> {
 #[test]
 fn scans_and_watches_tell_numbered_tables_apart() {
     let harness = Harness::new();
-    let watch = harness.view().watch(&[TableId::of::<Samples>()], 1024);
+    let (_, watch) = harness.store.watch(&[TableId::of::<Samples>()], 1024);
     change(&harness, fill);
     let watched = Vec::from_iter(std::iter::from_fn(|| watch.take()));
     assert_eq!(watched, [[0xaf, 0, 0, 0, 1, 0xff, 0xfe, 0], [0xaf, 0, 0, 0, 1, 0xff, 0xfe, 255]]);

@@ -1,7 +1,6 @@
 //! Composes the emails of all running jobs on one blocking thread at a time.
 //!
-//! A thread for each email would cost two hand-overs, and their overlapping views would delay commits. Here a view is open
-//! only while one order is read, and templates and invoices are rendered after it is closed.
+//! A thread for each email would cost two hand-overs.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -1,7 +1,6 @@
 //! Lets requests go before emails and their invoices while the node has no CPU time to spare.
 //!
-//! Emails wait in the outbox, where they hold nothing that a request needs. A thread of low priority could be preempted
-//! with a view open, which delays commits, and other processes could starve it.
+//! Emails wait in the outbox, where they hold nothing that a request needs. Other processes could starve a thread of low priority.
 
 use std::time::{Duration, Instant};
 

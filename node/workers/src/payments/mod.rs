@@ -52,7 +52,7 @@ use perform::Performer;
 use rate_limited::RateLimited;
 use recorder::Recorder;
 
-/// Orders read in one view, which blocks commits.
+/// Orders read in one view.
 const ORDERS_PER_READ: usize = 200;
 /// The most orders that are read without changing threads.
 const FEW_ORDERS: usize = 16;

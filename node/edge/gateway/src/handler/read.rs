@@ -1,6 +1,5 @@
-//! Reads the state on blocking threads. Queries of a few records run on the calling thread. An open view delays the
-//! applier, so queries are short and bounded. The number of queries at once stays below the size of the blocking
-//! pool.
+//! Reads the state on blocking threads. Queries of a few records run on the calling thread. The number of queries at
+//! once stays below the size of the blocking pool.
 
 use std::sync::Arc;
 

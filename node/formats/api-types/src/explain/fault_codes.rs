@@ -71,6 +71,11 @@ pub const FAULT_CODES: &[LocalCode] = &[
         "The copy restarts automatically. If the error recurs, free up disk space: changes made during a copy are retained until it finishes.",
     ),
     page(
+        "storage_view_expired",
+        "A slow read was ended",
+        "The shop changed so much during one read that its older state no longer fitted in memory. No data is affected. Repeat the request when the shop is less busy.",
+    ),
+    page(
         "storage_bad_copy",
         "A received copy of the state does not match what was sent",
         "The node requests the copy again automatically. If the copy is a backup, check it with `shopctl backup verify` and use another backup.",

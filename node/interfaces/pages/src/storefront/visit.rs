@@ -210,7 +210,6 @@ impl Visit {
         let draft = DraftPreview::of(app, uri, headers);
         let reuse = Reuse::begin(app, now);
         let index = app.read_now(|_| Ok(()))?.index;
-        // This may open a view. Inside another one, it would deadlock with a waiting commit.
         let has_accounts = app.customers_sign_in();
         let seen = app.read_now(|view| {
             // The editor's controls are those of the live theme.

@@ -8,7 +8,6 @@ use shop::command::{Envelope, Trace};
 use shop::{Command, EntryInfo, Event, Shop, payment};
 use shopnode_auth::{CredentialCache, changes_signing};
 use shopnode_base::clock::wall_us;
-use shopnode_base::terms::STORE;
 use shopnode_telemetry::{CommandSpan, Metrics, remember_tracestate};
 use storage::{Fault, Store, Txn};
 use tokio::sync::watch;
@@ -109,7 +108,7 @@ impl Machine for ShopMachine {
 
 /// Makes this node's tokens depend on the salt in its state.
 pub(super) fn read_salt(store: &Store, credentials: &CredentialCache) {
-    if let Err(fault) = credentials.read_salt(&store.view().in_scope(STORE)) {
+    if let Err(fault) = credentials.read_salt(store) {
         tracing::error!(%fault, code = fault.code(), "links and sessions fail here: their salt cannot be read");
     }
 }

@@ -36,7 +36,7 @@ impl Follower {
         let began = Instant::now();
         let store = self.shared.replica.store.clone();
         tracing::info!(index, "the read model is catching up");
-        self.mark(&store.view())?;
+        self.mark(&store)?;
         self.shared.status.send_modify(|status| status.is_catching_up = true);
         self.publish(index);
         self.await_replay(newest)?;
@@ -56,7 +56,7 @@ impl Follower {
                 bytes += changed.values().flatten().map(|value| value.len()).sum::<usize>();
                 batch.extend(changed);
                 if last.is_none() || batch.len() as u64 >= BATCH_KEYS || bytes > BATCH_BYTES {
-                    let newest = self.mark(&store.view())?;
+                    let newest = self.mark(&store)?.1.index;
                     self.write(writer, &batch, &Position { index, newest, digest: None })?;
                     writer.purge()?;
                     written += batch.len();

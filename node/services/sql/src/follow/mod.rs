@@ -22,19 +22,16 @@ use shop::order::Orders;
 use shop::settings::settings;
 use shopnode_api_types::settings::time_zone;
 use shopnode_base::terms::STORE;
-use storage::{Raw, ReadBytes, Table, View, Watch};
+use storage::{Raw, ReadBytes, Store, Table, View, Watch};
 
 use self::pace::Pace;
 use self::position::{Position, Start};
 use self::writer::Writer;
 use crate::model::Shared;
-use crate::record::{self, VIEW_BYTES};
-use crate::{Error, Phase, checksums};
+use crate::{Error, Phase, checksums, record};
 
 /// The memory for keys that wait. It holds the keys of about a million orders.
 const WATCH_BYTES: usize = 64 << 20;
-/// The most keys that are read in one view, because commits wait for it.
-const VIEW_KEYS: usize = 64;
 /// The size of one transaction. Large ones write the same pages of stock and indexes less often.
 const BATCH_KEYS: u64 = 16_384;
 const BATCH_BYTES: usize = 8 << 20;
@@ -96,9 +93,8 @@ type Batch = BTreeMap<Vec<u8>, Option<Raw>>;
 impl Follower {
     pub fn new(shared: Arc<Shared>) -> Result<Follower, Error> {
         let (watch, first) = {
-            let view = shared.replica.store.view();
-            let index = (shared.replica.index_of)(&view)?;
-            (view.watch(&record::source_ids(), WATCH_BYTES), Position::exactly(index, &view))
+            let (view, watch) = shared.replica.store.watch(&record::source_ids(), WATCH_BYTES);
+            (watch, Position::exactly((shared.replica.index_of)(&view)?, &view))
         };
         Ok(Follower { shared, watch, first, marks: VecDeque::new(), pace: Pace::new() })
     }
@@ -167,7 +163,7 @@ impl Follower {
     /// Waits until the state has reached `newest`. Earlier, rows would go back in time.
     fn await_replay(&mut self, newest: u64) -> Result<(), Exit> {
         let store = self.shared.replica.store.clone();
-        while self.mark(&store.view())? < newest {
+        while self.mark(&store)?.1.index < newest {
             self.check_wishes(true)?;
             self.shared.sleep(POLL);
         }
@@ -218,68 +214,62 @@ impl Follower {
         let mut batch = Batch::new();
         let keys =
             if self.pace.allows_large_batch() || self.is_awaited() { BATCH_KEYS } else { RUSH_BATCH_KEYS };
-        let first = self.watch.position();
+        let (view, newest) = self.mark(&store)?;
+        let first = self.watch.position().taken;
         let mut bytes = 0;
-        loop {
-            let view = store.view();
-            let newest = self.mark(&view)?;
-            let view_until = bytes + VIEW_BYTES;
-            for taken in (self.watch.position().taken..).take(VIEW_KEYS) {
-                let Some(key) = self.watch.take() else { break };
-                // This batch has read the record after that change.
-                if taken < first.noted && batch.contains_key(&key)
-                    || storage::planted!("read-model-skips-changes") && taken % 8 == 0
-                {
-                    continue;
-                }
-                let value = view.get_bytes(&key)?;
-                bytes += value.as_ref().map_or(0, |value| value.len());
-                batch.insert(key, value);
-                if bytes > view_until {
-                    break;
-                }
+        for taken in first..newest.noted.min(first + keys) {
+            let Some(key) = self.watch.take() else { break };
+            if batch.contains_key(&key) || storage::planted!("read-model-skips-changes") && taken % 8 == 0 {
+                continue;
             }
-            let now = self.watch.position();
-            if now.taken == now.noted || now.taken >= first.taken + keys || bytes > BATCH_BYTES {
-                return Ok((batch, self.position(newest, &view)));
+            let value = view.get_bytes(&key)?;
+            bytes += value.as_ref().map_or(0, |value| value.len());
+            batch.insert(key, value);
+            if bytes > BATCH_BYTES {
+                break;
             }
         }
+        Ok((batch, self.position(newest.index, &view)?))
     }
 
-    /// Notes the moment of a view, and returns its index.
-    fn mark(&mut self, view: &View<'_>) -> Result<u64, Exit> {
-        let index = (self.shared.replica.index_of)(view)?;
-        let now = self.watch.position();
+    /// Opens a view, and notes its moment.
+    fn mark<'s>(&mut self, store: &'s Store) -> Result<(View<'s>, Mark), Exit> {
+        let (view, now) = store.view_with(&self.watch);
         if now.has_gap {
             return Err(Exit::Gap);
         }
+        let mark =
+            Mark { noted: now.noted, index: (self.shared.replica.index_of)(&view)?, at: Instant::now() };
         match self.marks.back_mut() {
-            Some(last) if last.noted == now.noted => last.index = index,
-            _ => self.marks.push_back(Mark { noted: now.noted, index, at: Instant::now() }),
+            Some(last) if last.noted == mark.noted => last.index = mark.index,
+            _ => self.marks.push_back(mark),
         }
-        Ok(index)
+        Ok((view, mark))
     }
 
-    /// Returns what the rows reflect once all keys that were taken are written. `newest` is the index of the view.
-    fn position(&mut self, newest: u64, view: &View<'_>) -> Position {
-        let taken = self.watch.position().taken;
+    /// Returns what the rows reflect once all keys that were taken are written. `newest` is the index of the last marked view.
+    fn position(&mut self, newest: u64, view: &View<'_>) -> Result<Position, Exit> {
+        let now = self.watch.position();
+        // The keys that the watch has lost count as taken.
+        if now.has_gap {
+            return Err(Exit::Gap);
+        }
         let mut index = self.shared.status.borrow().index;
-        while let Some(mark) = self.marks.pop_front_if(|mark| mark.noted <= taken) {
+        while let Some(mark) = self.marks.pop_front_if(|mark| mark.noted <= now.taken) {
             index = mark.index;
         }
-        if self.marks.is_empty() {
+        Ok(if self.marks.is_empty() {
             Position::exactly(index, view)
         } else {
             Position { index, newest, digest: None }
-        }
+        })
     }
 
     /// Returns what the rows reflect after a scan of the whole state.
     fn current_position(&mut self) -> Result<Position, Exit> {
         let store = self.shared.replica.store.clone();
-        let view = store.view();
-        let newest = self.mark(&view)?;
-        Ok(self.position(newest, &view))
+        let (view, newest) = self.mark(&store)?;
+        self.position(newest.index, &view)
     }
 
     fn write(&self, writer: &mut Writer, batch: &Batch, position: &Position) -> Result<(), Exit> {
@@ -336,7 +326,7 @@ impl Follower {
             if left.is_zero() {
                 return Ok(());
             }
-            self.mark(&store.view())?;
+            self.mark(&store)?;
             if now.noted > now.taken {
                 self.shared.status.send_modify(|status| {
                     status.behind_since.get_or_insert_with(Instant::now);

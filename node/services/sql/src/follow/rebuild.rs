@@ -25,11 +25,8 @@ impl Follower {
         let began = Instant::now();
         let store = self.shared.replica.store.clone();
         self.marks.clear();
-        let (index, digests) = {
-            let view = store.view();
-            self.watch.reset();
-            (self.mark(&view)?, record::digests(&view))
-        };
+        self.watch.reset();
+        let (index, digests) = self.mark(&store).map(|(view, mark)| (mark.index, record::digests(&view)))?;
         let total = digests.count();
         tracing::info!(reason, records = total, "building the read model");
         // Freeing gigabytes takes seconds. While the deleted file is open, that waits until shoppers can search again.
@@ -59,7 +56,7 @@ impl Follower {
                 if done - flushed >= FLUSH_RECORDS {
                     writer.flush()?;
                     self.check_room()?;
-                    self.mark(&store.view())?;
+                    self.mark(&store)?;
                     flushed = done;
                 }
                 // The scan also finds records that are added meanwhile.

@@ -1,6 +1,7 @@
 //! Finds the records whose rows the copy lacks, and turns them into rows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use rusqlite::types::Value;
 use storage::{Fault, Raw, ReadBytes, Watch};
@@ -8,13 +9,11 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::statements::{copy_row, tables_of};
 use crate::Replica;
-use crate::record::{self, Record, Source, VIEW_BYTES};
+use crate::record::{self, Record, Source};
 use crate::tables::{REVISION, SOURCES};
 
 /// The memory for keys that wait. Beyond it, the copy is compared again.
 const WATCH_BYTES: usize = 16 << 20;
-/// The most keys that are read in one view, because commits wait for it.
-const VIEW_KEYS: usize = 64;
 /// The most changes in one transaction.
 const BATCH_KEYS: u64 = 20_000;
 const BATCH_BYTES: usize = 16 << 20;
@@ -46,7 +45,7 @@ pub(super) struct Copied {
 
 impl Changes {
     pub fn begin(replica: Replica, with_personal_data: bool) -> Self {
-        let watch = replica.store.view().watch(&record::source_ids(), WATCH_BYTES);
+        let (_, watch) = replica.store.watch(&record::source_ids(), WATCH_BYTES);
         Self { replica, watch, with_personal_data }
     }
 
@@ -101,48 +100,31 @@ impl Changes {
 
     /// Reads the records of the `stale` keys, and of those that have changed.
     pub fn read(&self, stale: Vec<Key>) -> Result<Batch, Fault> {
-        let (index, start) = {
-            let view = self.replica.store.view();
-            ((self.replica.index_of)(&view)?, self.watch.position())
-        };
+        let (view, start) = self.replica.store.view_with(&self.watch);
+        let index = (self.replica.index_of)(&view)?;
         let mut values = BTreeMap::new();
-        let mut bytes = 0;
-        self.read_values(stale.into_iter().collect(), &mut values)?;
-        let mut left = (start.noted - start.taken).min(BATCH_KEYS) as usize;
-        while left > 0 && bytes < BATCH_BYTES {
-            let keys = (0..left.min(VIEW_KEYS)).filter_map(|_| self.watch.take());
-            // A value that was read after the start has every change that was noted before it.
-            bytes += self.read_values(keys.filter(|key| !values.contains_key(key)).collect(), &mut values)?;
-            left = left.saturating_sub(VIEW_KEYS);
+        for key in stale {
+            let value = view.get_bytes(&key)?;
+            values.insert(key, value);
         }
+        let mut bytes = 0;
+        for _ in 0..(start.noted - start.taken).min(BATCH_KEYS) {
+            let Some(key) = self.watch.take() else { break };
+            if let Entry::Vacant(entry) = values.entry(key) {
+                let value = view.get_bytes(entry.key())?;
+                bytes += entry.insert(value).as_ref().map_or(0, |value| value.len());
+            }
+            if bytes >= BATCH_BYTES {
+                break;
+            }
+        }
+        drop(view);
         let mut records = Vec::new();
         for (key, value) in values {
             records.extend(self.copied(key, value.as_ref())?);
         }
         let end = self.watch.position();
         Ok(Batch { records, index: (end.taken >= start.noted && !end.has_gap).then_some(index) })
-    }
-
-    /// Returns the number of bytes that it has read.
-    fn read_values(
-        &self,
-        mut keys: BTreeSet<Key>,
-        values: &mut BTreeMap<Key, Option<Raw>>,
-    ) -> Result<usize, Fault> {
-        let mut bytes = 0;
-        while !keys.is_empty() {
-            let view = self.replica.store.view();
-            let until = bytes + VIEW_BYTES;
-            for key in std::iter::from_fn(|| keys.pop_first()).take(VIEW_KEYS) {
-                let value = view.get_bytes(&key)?;
-                bytes += value.as_ref().map_or(0, |value| value.len());
-                values.insert(key, value);
-                if bytes > until {
-                    break;
-                }
-            }
-        }
-        Ok(bytes)
     }
 
     fn copied(&self, key: Key, value: Option<&Raw>) -> Result<Option<Copied>, Fault> {

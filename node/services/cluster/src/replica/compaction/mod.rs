@@ -386,6 +386,7 @@ pub(crate) fn is_harmless(fault: &Fault) -> bool {
             | Fault::NotRebuilt { .. }
             | Fault::Superseded
             | Fault::TooManyExports { .. }
+            | Fault::ViewExpired
             | Fault::NoHome
     )
 }
