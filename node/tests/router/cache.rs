@@ -203,32 +203,22 @@ async fn fields_tell_other_caches_what_they_may_do() {
 }
 
 #[tokio::test]
-async fn answers_that_are_wanted_again_are_compressed() {
-    use axum::body::{Body, to_bytes};
-    use std::io::Read;
+async fn answers_that_are_wanted_again_are_kept_compressed() {
     let harness = Harness::new();
     sell(&harness, 100).await;
     let plain = harness.call(TEA, &[], "").await;
-    let ask = async || {
-        let request = http::Request::get("/store/v1/products/tea").header("host", "shop.example");
-        let request = request.header("accept-encoding", "gzip").body(Body::empty()).unwrap();
-        let (parts, body) = harness.pipeline.answer(request).await.into_parts();
-        (parts.headers, to_bytes(body, usize::MAX).await.unwrap())
-    };
-    let (headers, body) = ask().await;
-    assert!(!headers.contains_key("content-encoding") && body == plain.text.as_bytes(), "the first hit");
+    let quick_tag = format!("W/{}", plain.header("etag"));
     for _ in 0..500 {
-        let (headers, body) = ask().await;
-        if headers.get("content-encoding").is_some_and(|encoding| encoding == "gzip") {
-            let mut text = String::new();
-            flate2::read::GzDecoder::new(&body[..]).read_to_string(&mut text).unwrap();
-            assert!(text == plain.text && body.len() < text.len());
-            assert_ne!(headers["etag"], plain.headers["etag"]);
+        let answer = harness.call(TEA, &["accept-encoding: gzip"], "").await;
+        let text = std::io::read_to_string(flate2::read::GzDecoder::new(&answer.bytes[..])).unwrap();
+        assert!(text == plain.text && answer.bytes.len() < text.len());
+        if answer.header("etag") != quick_tag {
+            assert!(answer.header("etag").ends_with("-gzip\""), "{}", answer.header("etag"));
             return;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    panic!("no answer was compressed");
+    panic!("no compressed answer was kept");
 }
 
 #[tokio::test]

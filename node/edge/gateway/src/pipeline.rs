@@ -12,6 +12,7 @@ use crate::cache::Found;
 use crate::connection::listener::Channel;
 use crate::handler::problem::Problem;
 use crate::state::app::App;
+use crate::steps::compress::{Compression, compress};
 use crate::steps::cors::Sharing;
 use crate::steps::local_cookies::LocalCookies;
 use crate::steps::route::RefusedCaller;
@@ -60,6 +61,7 @@ impl Pipeline {
         let stale_cookie = may_have_tags.then(|| console_host::stale_cookie(request.headers())).flatten();
         let design_token = crate::visit::design_token(request.uri()).map(str::to_owned);
         let is_head = request.method() == Method::HEAD;
+        let compression = Compression::of(request.headers());
         let version = request.version();
         let is_large = is_large(request.body());
         let channel = request.extensions().get::<Channel>().copied();
@@ -93,6 +95,9 @@ impl Pipeline {
             answer.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         }
         https::add_hsts(channel, self.app.http.tls.hsts_max_age_s, answer.headers_mut());
+        if compression.applies_to(&answer) {
+            answer = Box::pin(compress(answer)).await;
+        }
         if is_head { without_body(answer) } else { answer }
     }
 

@@ -559,8 +559,8 @@ impl<S: Site> Harness<S> {
     pub async fn send(&self, request: Request<Body>) -> TestResponse {
         let (status, headers, bytes) = self.send_for_bytes(request).await;
         let binary = [shopnode_files::export::SQLITE, "application/pdf", "application/zip"];
-        let is_binary =
-            headers.get("content-type").is_some_and(|media| binary.iter().any(|one| media == one));
+        let is_binary = headers.contains_key("content-encoding")
+            || headers.get("content-type").is_some_and(|media| binary.iter().any(|one| media == one));
         let text = if is_binary { String::new() } else { String::from_utf8(bytes.to_vec()).unwrap() };
         TestResponse { status, headers, text, bytes }
     }

@@ -17,6 +17,7 @@ use super::connection::listener::Channel;
 use super::handler::cookies;
 use super::handler::problem::{OwnErrorBody, Problem};
 use super::state::app::App;
+use super::steps::compress::Foreign;
 use super::steps::hygiene::ClientAddress;
 use super::steps::limits::{LARGEST_BODY_BYTES, Upload};
 use super::steps::local_cookies::COPY_PREFIX;
@@ -129,6 +130,7 @@ pub async fn answer(State(app): State<App>, mut request: Request) -> Response {
             keep_own_cookies(answer.headers_mut());
             // The storefront's error pages are its own.
             answer.extensions_mut().insert(OwnErrorBody);
+            answer.extensions_mut().insert(Foreign);
             answer
         }
         Err(error) => {

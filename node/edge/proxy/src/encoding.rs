@@ -1,20 +1,29 @@
 //! Compresses responses, and parses which encodings a client accepts (RFC 9110, section 12.5.3).
 //!
-//! Only answers that are the same for every caller are compressed. They mix no secret with what a request says, so their
-//! length tells an eavesdropper nothing (the attack BREACH).
+//! A cache compresses a response well, once. [`QuickGzip`] is for a response that is sent only once.
 
 use std::io::{self, Write};
 
 use bytes::Bytes;
 use flate2::write::GzEncoder;
+use flate2::{Compression, GzBuilder};
 use http::HeaderMap;
-use http::header::{ACCEPT_ENCODING, CONTENT_TYPE};
+use http::header::{ACCEPT_ENCODING, CONTENT_TYPE, ETAG, HeaderValue};
 
 /// Shorter bodies fit into one packet in any case.
 pub const MIN_BYTES: usize = 512;
 /// Media types that compress well, by their beginnings.
-const TEXT: [&str; 5] =
-    ["text/", "application/json", "application/javascript", "application/xml", "image/svg+xml"];
+const TEXT: [&str; 7] = [
+    "text/",
+    "application/json",
+    "application/problem+json",
+    "application/javascript",
+    "application/xml",
+    "application/atom+xml",
+    "image/svg+xml",
+];
+/// The lowest level of gzip that adapts its Huffman codes to the text.
+const QUICK_LEVEL: u32 = 2;
 /// The quality at which brotli takes as long as gzip, and gives shorter answers.
 const BROTLI_QUALITY: u32 = 5;
 /// The window of brotli, as a power of 2. Few answers are longer.
@@ -28,6 +37,15 @@ const BUFFER_BYTES: usize = 4096;
 pub fn is_text(headers: &HeaderMap) -> bool {
     let media = headers.get(CONTENT_TYPE).map_or(&[][..], |media| media.as_bytes());
     TEXT.iter().any(|text| media.starts_with(text.as_bytes()))
+}
+
+/// Marks the tag of a response that was compressed: a strong one promises the same bytes (RFC 9110, section 8.8.1). The
+/// origin still knows the weak one.
+pub fn weaken_tag(headers: &mut HeaderMap) {
+    let strong = headers.get(ETAG).map(HeaderValue::as_bytes).filter(|tag| !tag.starts_with(b"W/"));
+    if let Some(weak) = strong.and_then(|tag| HeaderValue::from_bytes(&[b"W/", tag].concat()).ok()) {
+        headers.insert(ETAG, weak);
+    }
 }
 
 /// An encoding, the preferred one first.
@@ -82,12 +100,41 @@ impl Encoding {
                 drop(writer);
             }
             Encoding::Gzip => {
-                let mut writer = GzEncoder::new(&mut compressed, flate2::Compression::default());
+                let mut writer = GzEncoder::new(&mut compressed, Compression::default());
                 writer.write_all(body)?;
                 writer.finish()?;
             }
         }
         Ok(compressed.into())
+    }
+}
+
+/// Compresses a body piece by piece, with little CPU time.
+pub struct QuickGzip(GzEncoder<Vec<u8>>);
+
+impl QuickGzip {
+    /// The padding is the header's file name, which clients skip (RFC 1952, section 2.3.1).
+    pub fn new(padding_bytes: usize) -> Self {
+        let header = GzBuilder::new().filename(vec![b'a'; padding_bytes]);
+        Self(header.write(Vec::new(), Compression::new(QUICK_LEVEL)))
+    }
+
+    /// Returns the bytes that a client needs to decode this piece.
+    ///
+    /// # Errors
+    /// None: memory takes all bytes.
+    pub fn compress(&mut self, piece: &[u8]) -> io::Result<Vec<u8>> {
+        self.0.write_all(piece)?;
+        self.0.flush()?;
+        Ok(std::mem::take(self.0.get_mut()))
+    }
+
+    /// Returns the last bytes, by which a client knows that the body is complete.
+    ///
+    /// # Errors
+    /// None: memory takes all bytes.
+    pub fn finish(self) -> io::Result<Vec<u8>> {
+        self.0.finish()
     }
 }
 

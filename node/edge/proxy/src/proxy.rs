@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::builders::Builders;
 use crate::directives::Directives;
-use crate::encoding::Encoding;
+use crate::encoding::{Encoding, weaken_tag};
 use crate::fields::{self, Client};
 use crate::policy::{self, Stored, Use};
 use crate::store::Store;
@@ -503,11 +503,7 @@ fn encoded<'a>(stored: &'a Stored, request: &HeaderMap, headers: &mut HeaderMap)
     };
     headers.insert(CONTENT_ENCODING, HeaderValue::from_static(encoding.name()));
     headers.insert(CONTENT_LENGTH, body.len().into());
-    // A strong tag promises the same bytes (RFC 9110, section 8.8.1). The origin still knows the weak one.
-    let strong = headers.get(ETAG).map(HeaderValue::as_bytes).filter(|tag| !tag.starts_with(b"W/"));
-    if let Some(weak) = strong.and_then(|tag| HeaderValue::from_bytes(&[b"W/", tag].concat()).ok()) {
-        headers.insert(ETAG, weak);
-    }
+    weaken_tag(headers);
     body
 }
 

@@ -13,6 +13,7 @@ mod budgets;
 mod cache;
 mod checkout;
 mod closed;
+mod compression;
 mod console_host;
 mod continuity;
 mod delivery;

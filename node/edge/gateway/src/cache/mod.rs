@@ -113,7 +113,8 @@ impl Cache {
         self.memory.keep(key, entry)
     }
 
-    /// Counts a hit. From the second hit on, the response is also kept compressed for clients that take it so.
+    /// Counts a hit. From the second hit on, the response is also kept compressed for clients that take it so. Until then,
+    /// the step [`compress`](crate::steps::compress) compresses it for each of them.
     pub fn hit(&self, key: &str, entry: &Arc<Entry>, request: &HeaderMap) {
         self.metrics.cache.hits.inc();
         let Some(encoding) = entry.missing_encoding(request) else { return };

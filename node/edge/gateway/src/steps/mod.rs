@@ -1,6 +1,6 @@
 //! The steps that a request passes: `cors`, `cache`, `observe`, `limits`, `hygiene`, `challenge`, `https`, `guard`,
 //! `waiting_room`, `rate_limit`, `console_host`, `authenticate`, `closed_shop` and `route`. `route` runs `authorize`, `idempotency`, `cache` and `balance`, and
-//! calls the handler.
+//! calls the handler. The response passes `compress` last.
 
 /// Authenticates the caller.
 pub(crate) mod authenticate;
@@ -14,6 +14,8 @@ pub mod cache;
 pub(crate) mod challenge;
 /// Keeps the public out of a shop that is behind its password, or is a rehearsal.
 pub(crate) mod closed_shop;
+/// Compresses text for clients that accept it.
+pub mod compress;
 /// Keeps the console and the storefront on their own hosts.
 pub(crate) mod console_host;
 /// Lets pages of apps read answers in a browser.
