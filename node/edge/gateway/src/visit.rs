@@ -8,6 +8,7 @@ use shop::Currency;
 use shopnode_base::language::Language;
 
 use crate::handler::cookies::{self, cookie};
+use crate::handler::query::form_pairs;
 use crate::handler::reader::is_page;
 
 /// The paths of the storefront's forms, without the language.
@@ -17,21 +18,25 @@ pub const FORMS: [&str; 8] =
 /// The parameter with the token of a preview of the design's draft.
 pub const DESIGN_TOKEN: &str = "design_preview";
 
-/// Parameters that advertising networks and newsletters add to links. No page reads them.
-const TRACKING: [&str; 13] = [
-    "utm_",
-    "gclid",
-    "gbraid",
-    "wbraid",
-    "gad_",
-    "srsltid",
-    "fbclid",
-    "msclkid",
-    "mc_",
-    "dclid",
-    "ttclid",
-    "twclid",
-    "li_fat_id",
+/// The parameters that cached pages read. Others are not in a page's key, because each advertising network and newsletter adds
+/// its own to links. A page whose parameter is missing here would be shown to visitors who asked for another one.
+const PAGE_PARAMETERS: [&str; 16] = [
+    "category",
+    "currency",
+    "field",
+    "from",
+    "in_stock",
+    "option",
+    "page",
+    "preview",
+    "price_max",
+    "price_min",
+    "q",
+    "quantity",
+    "sort",
+    "tag",
+    "variant",
+    "vendor",
 ];
 
 /// Splits a path such as `/de/cart` into what can be a language, and the rest. [`is_prefix`] says whether it is one.
@@ -98,8 +103,8 @@ pub fn with_design_token(url: &str, token: &str) -> String {
     }
 }
 
-/// Returns the key of a request in the cache: its path and query. A page's key has the visitor's currency, and no tracking
-/// parameters. A visitor who previews a theme or a design gets no cached pages.
+/// Returns the key of a request in the cache: its path and query. A page's key has the visitor's currency, and only the
+/// [`PAGE_PARAMETERS`]. A visitor who previews a theme or a design gets no cached pages.
 pub(crate) fn cache_key<'a>(uri: &'a Uri, headers: &HeaderMap) -> Option<Cow<'a, str>> {
     let mut key = Cow::Borrowed(uri.path_and_query()?.as_str());
     if !is_page(uri.path()) || uri.path().starts_with("/assets/") {
@@ -108,9 +113,8 @@ pub(crate) fn cache_key<'a>(uri: &'a Uri, headers: &HeaderMap) -> Option<Cow<'a,
     if cookie(headers, cookies::PREVIEW).is_some() || design_token(uri).is_some() {
         return None;
     }
-    let is_tracking = |pair: &&str| TRACKING.iter().any(|name| pair.starts_with(name));
-    if let Some(query) = uri.query().filter(|query| query.split('&').any(|pair| is_tracking(&pair))) {
-        let kept = query.split('&').filter(|pair| !is_tracking(pair)).collect::<Vec<_>>().join("&");
+    if let Some(query) = uri.query().filter(|query| !query.split('&').all(is_in_key)) {
+        let kept = query.split('&').filter(|pair| is_in_key(pair)).collect::<Vec<_>>().join("&");
         key = if kept.is_empty() { uri.path().into() } else { format!("{}?{kept}", uri.path()).into() };
     }
     // No target contains a space.
@@ -118,6 +122,19 @@ pub(crate) fn cache_key<'a>(uri: &'a Uri, headers: &HeaderMap) -> Option<Cow<'a,
         Some(currency) => format!("{key} {currency}").into(),
         None => key,
     })
+}
+
+/// Returns the decoded parameters that a cached page may depend on: those of its key.
+pub fn page_parameters(uri: &Uri) -> Vec<(String, String)> {
+    let pairs = uri.query().unwrap_or_default().split('&');
+    pairs.filter(|pair| is_in_key(pair)).flat_map(form_pairs).collect()
+}
+
+/// A name may be percent-encoded, and may end as in `tag[]` or `option2`.
+fn is_in_key(pair: &str) -> bool {
+    let Some((name, _)) = form_urlencoded::parse(pair.as_bytes()).next() else { return false };
+    let stem = name.trim_end_matches("[]").trim_end_matches(|letter: char| letter.is_ascii_digit());
+    PAGE_PARAMETERS.contains(&stem)
 }
 
 #[cfg(test)]
@@ -138,6 +155,9 @@ mod tests {
             key("/search?utm_source=a&q=tea", "__Host-shop-currency=CHF").unwrap(),
             "/search?q=tea CHF"
         );
+        assert_eq!(key("/?_kx=a&epik=b&&not_invented_yet", "").unwrap(), "/");
+        assert_eq!(key("/search?%71=tea&_kx=a&tag%5B%5D=b", "").unwrap(), "/search?%71=tea&tag%5B%5D=b");
+        assert_eq!(key("/products/tea?epik=a&option2=M", "").unwrap(), "/products/tea?option2=M");
         assert_eq!(key("/", "__Host-shop-preview=x"), None);
         let api = "/store/v1/products?utm_source=a";
         assert_eq!(key(api, "__Host-shop-currency=CHF; __Host-shop-preview=x").unwrap(), api);

@@ -48,7 +48,7 @@ async fn visitors_share_a_page_unless_their_currency_differs() {
     let mut other = shop.browser();
     buyer.add_tea().await;
     let first = buyer.get("/products/tea?utm_source=letter").await;
-    let second = other.get("/products/tea?gclid=1").await;
+    let second = other.get("/products/tea?gclid=1&_kx=2&epik=3").await;
     assert_eq!(
         (second.header("cache-status"), &second.text, second.header("set-cookie")),
         (HIT, &first.text, "")

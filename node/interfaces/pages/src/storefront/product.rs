@@ -11,7 +11,8 @@ use shop::catalog::{OldSlugs, Product, Safety, Sku, Slug, Status, Variant, produ
 use shop::ids::{CartItemId, ProductId, VariantId};
 use shop::order::Recipient;
 use shopnode_api_types::catalog::{description_html, html_text};
-use shopnode_gateway::{Call, Problem, form_pairs};
+use shopnode_gateway::visit::page_parameters;
+use shopnode_gateway::{Call, Problem};
 use shopnode_theme::format::encoded;
 use shopnode_theme::{Image, MenuLink};
 use storage::{Fault, Read, View};
@@ -152,7 +153,7 @@ pub async fn show(visit: Visit, call: Call, Path(slug): Path<String>, uri: Uri) 
     let Ok(wanted) = slug.to_lowercase().parse::<Slug>() else { return not_found(&visit).await };
     let query = uri.query().unwrap_or_default().to_owned();
     let reader = visit.clone();
-    let choice = Form::of(form_pairs(&query));
+    let choice = Form::of(page_parameters(&uri));
     let describe = move |view: &View<'_>, found: Option<(ProductId, Product)>| {
         let Some((id, product)) = found else { return Ok(None) };
         let offered = Offered::new(&reader, view, id, &product);

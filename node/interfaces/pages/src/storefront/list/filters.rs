@@ -5,7 +5,7 @@ use serde::Serialize;
 use shop::catalog::{FieldType, field};
 use shop::{Currency, Money};
 use shopnode_api_types::catalog::{FacetValue, FieldFacet, MAX_CHOICES, MAX_QUERY_WORDS, SearchQuery};
-use shopnode_gateway::form_pairs;
+use shopnode_gateway::visit::page_parameters;
 use shopnode_theme::format::encoded;
 
 use super::Listing;
@@ -33,7 +33,7 @@ impl Choices {
     pub fn read(visit: &Visit, path: &str, uri: &Uri) -> Choices {
         let mut choices =
             Choices { path: path.to_owned(), pairs: Vec::new(), currency: visit.frame.currency, page: 1 };
-        for (name, value) in form_pairs(uri.query().unwrap_or_default()) {
+        for (name, value) in page_parameters(uri) {
             // HTML checkers expect this ending where checkboxes share a name.
             let name = name.trim_end_matches("[]").to_owned();
             let mut value: String = value.trim().chars().take(MAX_QUERY_CHARS).collect();
