@@ -1,5 +1,7 @@
 //! Addresses, and what search engines read.
 
+use axum::body::Body;
+use futures::TryStreamExt;
 use serde_json::{Value, json};
 
 use super::{Shop, between, euros, has};
@@ -259,4 +261,24 @@ async fn hostile_text_stays_text() {
     }
     let data = structured(&texts[3]);
     assert_eq!((&data[1]["name"], &data[1]["brand"]["name"]), (&json!(TEXT), &json!(TEXT)));
+}
+
+#[tokio::test]
+async fn the_feed_comes_in_small_parts_however_large_a_product_is() {
+    let shop = Shop::open().await;
+    let variant = |size: usize| json!({"sku": format!("SOCK-{size}"), "options": {"Size": size.to_string()}, "prices": [euros(500)]});
+    let socks = json!({
+        "title": "Socks", "description": "Warm wool. ".repeat(400), "images": [shop.image(3).await],
+        "options": ["Size"], "variants": Vec::from_iter((0..60).map(variant)),
+    });
+    shop.sell(socks).await;
+    let request = http::Request::get("/feeds/google.xml").header("host", "shop.example");
+    let response = shop.harness.pipeline.answer(request.body(Body::empty()).unwrap()).await;
+    let parts: Vec<_> = response.into_body().into_data_stream().try_collect().await.unwrap();
+    assert!(parts.iter().all(|part| part.len() < 80_000));
+    let feed = String::from_utf8(parts.concat()).unwrap();
+    for sku in (0..60).map(|size| format!("SOCK-{size}")).chain(["TEA".to_owned(), "Red-S".to_owned()]) {
+        assert_eq!(feed.matches(&format!("<g:id>{sku}<")).count(), 1, "{sku}");
+    }
+    assert!(feed.ends_with("</item>\n</channel></rss>\n"));
 }

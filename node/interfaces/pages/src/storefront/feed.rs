@@ -8,12 +8,12 @@ use axum::response::Response;
 use futures::{StreamExt, stream};
 use http::StatusCode;
 use shop::Code;
-use shop::catalog::{ImageType, Unit, Variant, image_in};
+use shop::catalog::{ImageType, Product, Unit, Variant, image_in};
 use shop::ids::ProductId;
 use shopnode_api_types::catalog::{description_html, html_text};
 use shopnode_gateway::Problem;
 use storage::{Fault, View};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::card::newest;
 use super::offer::{Offer, Offered};
@@ -23,8 +23,10 @@ use super::structured::{gtin, property, variant_url};
 use super::visit::{Dependencies, Visit, with_media};
 use crate::response::html;
 
-/// The products that are read at once. Commits wait meanwhile.
-const STEP: usize = 25;
+/// A part of the feed ends after this many products or bytes. One product alone can have megabytes of items, because each
+/// variant repeats the description.
+const PART_PRODUCTS: usize = 25;
+const PART_BYTES: usize = 64 << 10;
 const MAX_ID_CHARS: usize = 50;
 /// The attributes that a product's metadata can give. Google requires the first four for clothes in several countries.
 const FROM_METADATA: [&str; 5] = ["gender", "age_group", "color", "size", "google_product_category"];
@@ -44,54 +46,99 @@ pub async fn show(visit: Visit) -> Result<Response, Problem> {
          <title>{name}</title><link>{}</link><description>{name}</description>\n",
         Xml(&link)
     );
-    let rest = stream::try_unfold(Some((visit, None, permit)), async |state| {
-        let Some((visit, before, permit)) = state else { return Ok(None) };
-        let reader = visit.clone();
-        let read = visit.app.read_local(move |view| Ok(items(&reader, view, before)?)).await;
-        // The error ends the response early, so that nobody takes a part for the whole.
-        Ok::<_, &str>(Some(match read.map_err(|_| "the catalogue cannot be read")?.value {
-            (text, Some(last)) => (text, Some((visit, Some(last), permit))),
-            (_, None) => ("</channel></rss>\n".to_owned(), None),
-        }))
-    });
+    let rest = stream::try_unfold(Some(Feed { visit, current: None, _permit: permit }), read_part);
     let response = with_media(html(StatusCode::OK, String::new()), XML);
     Ok(response.map(|_| Body::from_stream(stream::iter([Ok(start)]).chain(rest))))
 }
 
-/// Returns the items of the products that precede `before`, and the last of these products.
-fn items(
-    visit: &Visit,
-    view: &View<'_>,
-    before: Option<ProductId>,
-) -> Result<(String, Option<ProductId>), Fault> {
-    let products = newest(view, None, before, STEP)?;
-    let mut text = String::new();
-    for (id, product) in &products {
-        let offered = Offered::new(visit, view, *id, product);
-        let description = html_text(&description_html(offered.description()));
+/// A download in progress. It holds one product, and no view while it waits for the client.
+struct Feed {
+    visit: Visit,
+    current: Option<Items>,
+    _permit: SemaphorePermit<'static>,
+}
+
+/// Some text, and the feed unless the text is its end.
+type Part = (String, Option<Feed>);
+
+/// An error aborts the response, so that nobody takes a part for the whole.
+async fn read_part(feed: Option<Feed>) -> Result<Option<Part>, &'static str> {
+    let Some(feed) = feed else { return Ok(None) };
+    let app = feed.visit.app.clone();
+    let read = app.read_local(move |view| Ok(feed.next_part(view)?)).await;
+    read.map(|part| Some(part.value)).map_err(|problem| {
+        tracing::warn!(code = problem.code().as_str(), "a download of the product feed was aborted");
+        "the catalogue cannot be read"
+    })
+}
+
+impl Feed {
+    fn next_part(mut self, view: &View<'_>) -> Result<Part, Fault> {
+        let mut text = String::new();
+        for _ in 0..PART_PRODUCTS {
+            if self.current.as_ref().is_none_or(Items::are_written) {
+                let before = self.current.take().map(|items| items.id);
+                let next = newest(view, None, before, 1)?.pop();
+                self.current = next.map(|(id, product)| Items::new(&self.visit, view, id, product));
+            }
+            let Some(items) = &mut self.current else { return Ok((text + "</channel></rss>\n", None)) };
+            items.write(&self.visit, view, &mut text)?;
+            if text.len() >= PART_BYTES {
+                break;
+            }
+        }
+        Ok((text, Some(self)))
+    }
+}
+
+/// The items of one product, which may take several parts.
+struct Items {
+    id: ProductId,
+    product: Product,
+    description: String,
+    written_variants: usize,
+}
+
+impl Items {
+    fn new(visit: &Visit, view: &View<'_>, id: ProductId, product: Product) -> Self {
+        let description = html_text(&description_html(Offered::new(visit, view, id, &product).description()));
+        Self { id, product, description, written_variants: 0 }
+    }
+
+    fn are_written(&self) -> bool {
+        self.written_variants == self.product.variants.len()
+    }
+
+    /// Adds the next items to a part, until it is full.
+    fn write(&mut self, visit: &Visit, view: &View<'_>, text: &mut String) -> Result<(), Fault> {
+        let product = &self.product;
+        let offered = Offered::new(visit, view, self.id, product);
         let release = Release::read(&offered, &mut Dependencies::default())?;
         let mut verdicts = BTreeMap::new();
-        for variant in &product.variants {
+        while text.len() < PART_BYTES
+            && let Some(variant) = product.variants.get(self.written_variants)
+        {
+            self.written_variants += 1;
             let mut images = offered.image_of(variant).into_iter().chain(&product.images);
             let image = images.find(|url| *verdicts.entry(*url).or_insert_with(|| is_accepted(visit, url)));
             // Google rejects an item without an image.
             let Some((offer, image)) = offered.offer(variant)?.zip(image) else { continue };
             let availability = Availability::of(release.as_ref(), offered.is_in_stock(variant)?);
-            let mut attributes = attributes(visit, &offered, variant, offer, &description);
+            let mut attributes = attributes(visit, &offered, variant, offer, &self.description);
             attributes.extend([
                 ("image_link", visit.absolute(image)),
                 ("availability", availability.in_feed().to_owned()),
             ]);
             attributes
                 .extend(availability.date(visit, "%Y-%m-%dT%H:%M%z").map(|date| ("availability_date", date)));
-            text += "<item>";
+            text.push_str("<item>");
             attributes
                 .iter()
                 .for_each(|(name, value)| _ = write!(text, "<g:{name}>{}</g:{name}>", Xml(value)));
-            text += "</item>\n";
+            text.push_str("</item>\n");
         }
+        Ok(())
     }
-    Ok((text, products.last().map(|(id, _)| *id)))
 }
 
 /// Of the formats that the shop stores, Google lacks only AVIF. An image on another host has only its name to go by.

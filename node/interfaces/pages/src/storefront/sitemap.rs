@@ -117,15 +117,21 @@ pub async fn products(visit: Visit, call: Call, uri: Uri) -> Result<Response, Pr
     let ids = call.read(move |view| Ok(published_ids(view, from, FILE_PRODUCTS)?)).await?.value;
     let mut text = String::new();
     for some in ids.chunks(MAX_LIMIT).map(<[ProductId]>::to_vec) {
-        let found = call.read(move |view| {
-            Ok(some.iter().map(|id| published(view, *id)).collect::<Result<Vec<_>, _>>()?)
-        });
-        for product in found.await?.value.into_iter().flatten() {
-            let path = format!("/products/{}", encoded(product.slug.as_str()));
-            text += &entries(&visit, &path, Some(product.updated_at), product.images.first());
-        }
+        let reader = visit.clone();
+        text += &call.read(move |view| Ok(product_entries(&reader, view, &some)?)).await?.value;
     }
     Ok(url_set(&visit, text, Dependencies::default()))
+}
+
+/// Holds one product at a time, because each can have thousands of variants.
+fn product_entries(visit: &Visit, view: &View<'_>, ids: &[ProductId]) -> Result<String, Fault> {
+    let mut text = String::new();
+    for id in ids {
+        let Some(product) = published(view, *id)? else { continue };
+        let path = format!("/products/{}", encoded(product.slug.as_str()));
+        text += &entries(visit, &path, Some(product.updated_at), product.images.first());
+    }
+    Ok(text)
 }
 
 fn published_ids(view: &View<'_>, from: ProductId, limit: usize) -> Result<Vec<ProductId>, Fault> {
