@@ -1,6 +1,7 @@
 //! The global allocator. A request makes some hundred small allocations, and one thread often frees what another has
 //! allocated: commands, answers, records. Mimalloc is designed for this (Leijen et al., "Mimalloc: Free List Sharding
-//! in Action"). Huge pages are disabled, because they double the memory of an idle node.
+//! in Action"). Huge pages are disabled, because they multiply the memory of an idle node. With its feature `no_thp`,
+//! mimalloc does that for the whole process before `main`, also where the system's setting is `always`.
 
 #![expect(unsafe_code, reason = "an allocator has no safe form")]
 
@@ -144,6 +145,13 @@ mod tests {
         let mut bytes = [0; 100];
         std::fs::File::open("/proc/self/mem").unwrap().read_exact_at(&mut bytes, address as u64).unwrap();
         bytes == [FILLING; 100]
+    }
+
+    /// In earlier releases of mimalloc, `no_thp` only stopped it from asking for them.
+    #[test]
+    fn the_process_gets_no_huge_pages() {
+        let status = std::fs::read_to_string("/proc/self/status").unwrap();
+        assert!(status.lines().any(|line| line == "THP_enabled:\t0"), "{status}");
     }
 
     #[test]
