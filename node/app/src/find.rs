@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use shop::catalog::{self, Product, Sku};
 use shop::ids::{CustomerId, InvoiceId, OrderId, ProductId};
 use shop::order::{self, Order};
-use shop::pricing::promotion::Promotions;
+use shop::pricing::promotion::{Promotion, Promotions, by_code};
 use shop::private::Private;
 use shop::storefront::Pages;
 use shop::user::{self, Customer, Scope, Scopes};
@@ -23,8 +23,6 @@ use storage::{Fault, Read, Span, View};
 use crate::names::Nameable;
 
 const MAX_CHARS: usize = 256;
-/// Promotions and pages have no index of words. This many of each are read.
-const MAX_SCANNED: usize = 2_000;
 
 /// What the read model has found.
 #[derive(Default)]
@@ -57,7 +55,7 @@ pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, 
         let indexed = indexed.unwrap_or_default();
         let mut found = exact(view, scopes, &text)?;
         found.extend(records(view, &indexed, &text)?);
-        found.extend(scanned(view, scopes, &text)?);
+        found.extend(scanned(view, scopes, &text, limit)?);
         found.sort_by_key(|found| (found.kind, !found.is_exact));
 
         let mut data = Vec::<Match>::new();
@@ -116,7 +114,11 @@ fn exact(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Faul
     {
         named.products.extend(catalog::sku(view, &sku)?.map(|record| record.product));
     }
-    Ok(records(view, &named, text)?.into_iter().map(|found| Match { is_exact: true, ..found }).collect())
+    let mut found = records(view, &named, text)?;
+    if scopes.allows(Scope::CatalogWrite) {
+        found.extend(by_code(view, &text.to_uppercase())?.map(of_promotion));
+    }
+    Ok(found.into_iter().map(|found| Match { is_exact: true, ..found }).collect())
 }
 
 fn records(view: &View<'_>, ids: &Indexed, text: &str) -> Result<Vec<Match>, Fault> {
@@ -133,34 +135,29 @@ fn records(view: &View<'_>, ids: &Indexed, text: &str) -> Result<Vec<Match>, Fau
     Ok(found)
 }
 
-fn scanned(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fault> {
-    let mut found = Vec::new();
-    let typed = text.to_lowercase();
+/// Returns promotions and pages, which have no index of words. One more of each than the limit tells that there are more.
+fn scanned(view: &View<'_>, scopes: Scopes, text: &str, limit: Limit) -> Result<Vec<Match>, Fault> {
     let forms = |text: &str| [fold(text), fold(spell_out(text).as_deref().unwrap_or(text))];
-    let has_words = |texts: &[&str]| {
-        let all = forms(&texts.join(" ")).join(" ");
-        typed.split_whitespace().all(|word| forms(word).iter().any(|form| all.contains(form.as_str())))
+    let words: Vec<[String; 2]> = text.to_lowercase().split_whitespace().map(forms).collect();
+    let has_words = |found: &Match| {
+        let detail = found.detail.as_ref().map_or("", |detail| detail.reveal().as_str());
+        let all = forms(&format!("{} {} {detail}", found.id, found.title.reveal())).join(" ");
+        words.iter().all(|word| word.iter().any(|form| all.contains(form.as_str())))
     };
+    let is_wanted = |entry: &Result<Match, Fault>| entry.as_ref().ok().is_none_or(has_words);
+    let mut found: Vec<Result<Match, Fault>> = Vec::new();
     if scopes.allows(Scope::CatalogWrite) {
-        for entry in view.scan::<Promotions>(Span::all()).take(MAX_SCANNED) {
-            let (name, promotion) = entry?;
-            let title = promotion.title.unwrap_or_else(|| name.to_string());
-            let code = promotion.code;
-            if has_words(&[name.as_str(), &title, code.as_deref().unwrap_or_default()]) {
-                let is_exact = code.as_ref().is_some_and(|code| code.to_lowercase() == typed);
-                found.push(Match { is_exact, ..titled(MatchType::Promotion, name, title, code) });
-            }
-        }
+        let all = view.scan::<Promotions>(Span::all());
+        let all = all.map(|entry| entry.map(|(_, promotion)| of_promotion(promotion)));
+        found.extend(all.filter(is_wanted).take(limit.get() + 1));
     }
     if scopes.allows(Scope::CatalogRead) {
-        for entry in view.scan::<Pages>(Span::all()).take(MAX_SCANNED) {
-            let (slug, page) = entry?;
-            if has_words(&[slug.as_str(), &page.content.title]) {
-                found.push(titled(MatchType::Page, slug, page.content.title, None));
-            }
-        }
+        let all = view.scan::<Pages>(Span::all());
+        let all = all
+            .map(|entry| entry.map(|(slug, page)| titled(MatchType::Page, slug, page.content.title, None)));
+        found.extend(all.filter(is_wanted).take(limit.get() + 1));
     }
-    Ok(found)
+    found.into_iter().collect()
 }
 
 fn titled(kind: MatchType, id: impl ToString, title: String, detail: Option<String>) -> Match {
@@ -168,6 +165,11 @@ fn titled(kind: MatchType, id: impl ToString, title: String, detail: Option<Stri
     let title = Private(title);
     let detail = detail.map(Private);
     Match { kind, id, title, detail, total: None, image: None, is_exact: false }
+}
+
+fn of_promotion(promotion: Promotion) -> Match {
+    let title = promotion.title.unwrap_or_else(|| promotion.name.to_string());
+    titled(MatchType::Promotion, promotion.name, title, promotion.code)
 }
 
 fn of_order(id: OrderId, order: &Order) -> Match {

@@ -1,5 +1,8 @@
 //! The search for everything, and the console's home page.
 
+use serde_json::json;
+use shopnode_api_types::pricing::put_promotion;
+
 use crate::reports::{key, shop};
 
 #[tokio::test]
@@ -95,4 +98,22 @@ async fn help_opens_the_guide_whose_links_and_images_work() {
     assert_eq!(image.header("content-type"), "image/jpeg");
     assert!(!open("manual/contributing.md").await.text.contains("href=\"../"));
     assert_eq!(open("manual/nothing.md").await.status, 404);
+}
+
+#[tokio::test]
+async fn a_discount_is_found_behind_thousands_of_others() {
+    let harness = shop().await;
+    for number in 0..=2_000 {
+        let name = format!("off-{number:04}");
+        let code = format!("CODE{number:04}");
+        let promotion = json!({"name": name, "code": code, "kind": "product_percentage", "percent": "10"});
+        harness.run(put_promotion(serde_json::from_value(promotion).unwrap()).unwrap());
+    }
+    for (words, is_exact) in [("code2000", true), ("ode2000", false)] {
+        let found = harness.admin(&format!("GET /admin/v1/search?q={words}"), &[], "").await.expect(200);
+        assert_eq!(found["data"][0]["id"], "off-2000", "{words}");
+        assert_eq!(found["data"][0]["is_exact"], is_exact, "{words}");
+    }
+    let listed = harness.admin("GET /admin/v1/promotions?q=code2000", &[], "").await.expect(200);
+    assert_eq!(listed["data"].as_array().unwrap().len(), 1);
 }

@@ -19,8 +19,6 @@ use crate::user::{self, Customer, is_same_email};
 /// The most notices that one command changes.
 pub(super) const NOTICES_PER_STEP: usize = 100;
 const VARIANTS_PER_STEP: usize = 25;
-/// The most records that one page of a filtered list reads.
-const MAX_SCANNED: usize = 5_000;
 /// Each API client can have a customer with the same address.
 const MAX_CUSTOMERS: usize = 50;
 
@@ -80,7 +78,7 @@ pub fn to_confirm(
     Ok(subscriber(read, &EmailKey::of(email.reveal()))?.map(|(id, found)| (id, found, consent)))
 }
 
-/// Returns a page of what `pick` makes of a table, newest first. It can be short although more follow.
+/// Returns a page of what `pick` makes of a table, newest first. It reads on until the page is full.
 pub fn newest<T: Table<Key: Copy>, R>(
     read: &dyn ReadBytes,
     after: Option<T::Key>,
@@ -93,10 +91,10 @@ pub fn newest<T: Table<Key: Copy>, R>(
     if let Some(after) = after {
         span = span.resume_after(&after);
     }
-    for (count, entry) in read.scan(span).enumerate() {
+    for entry in read.scan(span) {
         let (key, value) = entry?;
         let picked = pick(key, value);
-        if count == MAX_SCANNED || (picked.is_some() && items.len() == limit) {
+        if picked.is_some() && items.len() == limit {
             return Ok(Found { items, next: last });
         }
         items.extend(picked);

@@ -28,8 +28,6 @@ const CODE_CHARS: usize = 16;
 const TEST_PREFIX: &str = "TEST";
 const MAX_TEXT_BYTES: usize = 2_000;
 const MAX_MESSAGE_CHARS: usize = 500;
-/// The most cards that are read for one page.
-const MAX_SCANNED: usize = 10_000;
 
 /// The body of `POST /admin/v1/gift-cards`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -178,7 +176,7 @@ pub struct GiftCardsQuery {
 }
 
 impl GiftCardsQuery {
-    /// With `ending`, a page may be empty and still have a next one.
+    /// Returns gift cards. A search by `ending` reads on until the page is full.
     pub fn cards(&self, read: &dyn ReadBytes) -> Result<Page<GiftCardView>, Halt> {
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
         let is_reversed = self.sort == Some(Sort::NewestFirst);
@@ -200,8 +198,8 @@ impl GiftCardsQuery {
     ) -> Result<Page<GiftCardView>, Halt> {
         let mut data = Vec::new();
         let mut last = None;
-        for (scanned, entry) in cards.enumerate() {
-            if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
+        for entry in cards {
+            if data.len() == self.limit.unwrap_or_default().get() {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
             }
             let (id, card) = entry?;

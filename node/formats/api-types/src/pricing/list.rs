@@ -11,7 +11,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{PromotionState, PromotionView, VariantPrices};
 use crate::{Cursor, Limit, Page};
 
-/// The maximum number of records scanned for one page.
+/// The most variants that are read for one page of price rules.
 const MAX_SCANNED: usize = 2_000;
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
@@ -63,7 +63,7 @@ pub struct PromotionsQuery {
 }
 
 impl PromotionsQuery {
-    /// Returns promotions by name. With a filter, a page may be empty and still have a next one.
+    /// Returns promotions by name. A filter reads on until the page is full.
     pub fn promotions(&self, read: &dyn ReadBytes, now: Timestamp) -> Result<Page<PromotionView>, Halt> {
         let words = self.q.as_deref().unwrap_or_default().trim().to_uppercase();
         let owner = by_code(read, &words)?.map(|promotion| promotion.name);
@@ -71,8 +71,8 @@ impl PromotionsQuery {
         let span = after.map_or_else(Span::all, |after| Span::after(&after));
         let mut data = Vec::new();
         let mut last = None;
-        for (scanned, entry) in read.scan::<Promotions>(span).enumerate() {
-            if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
+        for entry in read.scan::<Promotions>(span) {
+            if data.len() == self.limit.unwrap_or_default().get() {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
             }
             let (name, promotion) = entry?;

@@ -16,8 +16,6 @@ use crate::{Checks, Cursor, Limit, Page, member};
 const MAX_PATH_BYTES: usize = 700;
 /// The most redirects in a row. Browsers give up at 20.
 const MAX_HOPS: usize = 10;
-/// The most redirects that are read for one page.
-const MAX_SCANNED: usize = 20_000;
 const SCHEMES: [&str; 2] = ["https://", "http://"];
 /// The paths of the API and the console.
 const RESERVED: &str =
@@ -181,7 +179,7 @@ pub struct RedirectsQuery {
 }
 
 impl RedirectsQuery {
-    /// Returns redirects by their old path. With `q`, a page may be empty and still have a next one.
+    /// Returns redirects by their old path. A search reads on until the page is full.
     pub fn redirects(&self, read: &dyn ReadBytes) -> Result<Page<RedirectView>, Halt> {
         let words = self.q.as_deref().unwrap_or_default().trim().to_lowercase();
         let path = redirect_key(path_of(&words));
@@ -189,8 +187,8 @@ impl RedirectsQuery {
         let span = after.map_or_else(Span::all, |after| Span::after(&after));
         let mut data = Vec::new();
         let mut last = None;
-        for (scanned, entry) in read.scan::<Redirects>(span).enumerate() {
-            if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
+        for entry in read.scan::<Redirects>(span) {
+            if data.len() == self.limit.unwrap_or_default().get() {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
             }
             let (from, Target { url }) = entry?;
