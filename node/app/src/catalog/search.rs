@@ -33,9 +33,11 @@ pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadRe
     }
     let mut collection = None;
     if let Some(slug) = query.collection.clone() {
+        let app = call.app.clone();
         let found = call.app.read_local(move |view| {
+            let outline = app.outline.get(view)?;
             let missing = || Problem::new(Code::NotFound, format!("there is no collection {slug}"));
-            Collection::read(view, &slug)?.ok_or_else(missing)
+            Collection::read(view, &outline, &slug)?.ok_or_else(missing)
         });
         collection = Some(found.await?.value);
     }

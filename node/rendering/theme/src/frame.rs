@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::Serialize;
-use shop::catalog::{Category, Slug, Translation, categories, image_size};
+use shop::catalog::{Category, Outline, OutlineCache, Slug, Translation, image_size};
 use shop::ids::OrderId;
 use shop::settings::{Hidden, Settings};
 use shop::storefront::{
@@ -15,7 +15,7 @@ use shop::subscriber::Forms;
 use shop::{Currency, Timestamp};
 use shopnode_api_types::catalog::image_srcset;
 use shopnode_languages::{Language, Texts};
-use storage::{Fault, Read, ReadBytes, Span};
+use storage::{Fault, Read, ReadBytes, Span, View};
 
 use crate::format::encoded;
 use crate::starter::STANDARD_TEXTS;
@@ -223,11 +223,25 @@ impl Frame {
         frame.description = identity.description.as_deref().map(|text| frame.translate(text));
         frame.announcement = storefront.announcement.as_deref().map(|text| frame.translate(text));
         frame.footer = frame.links(&storefront.menus.footer);
-        frame.menu = match storefront.menus.main.as_slice() {
-            [] => frame.collections_menu(read)?,
-            items => frame.links(items),
-        };
+        frame.menu = frame.links(&storefront.menus.main);
         Ok(frame)
+    }
+
+    /// Adds the collections to a menu that the merchant has not written.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn with_collections(
+        mut self,
+        view: &View<'_>,
+        storefront: &StorefrontSettings,
+        cache: &OutlineCache,
+    ) -> Result<Frame, Fault> {
+        if storefront.menus.main.is_empty() {
+            let outline = cache.get(view)?;
+            self.menu = self.collections_menu(view, &outline)?;
+        }
+        Ok(self)
     }
 
     /// Adds the blogs to a menu that the merchant has not written.
@@ -355,6 +369,11 @@ impl Frame {
         MenuLink { title: title.unwrap_or(&category.title).clone(), url, links: Vec::new() }
     }
 
+    pub fn all_collections_link(&self) -> MenuLink {
+        let title = self.texts.get("home", "all_collections").to_owned();
+        MenuLink { title, url: Some(self.link("/collections")), links: Vec::new() }
+    }
+
     pub fn all_products_link(&self) -> MenuLink {
         let title = self.texts.get("list", "all").to_owned();
         MenuLink { title, url: Some(self.link("/collections/all")), links: Vec::new() }
@@ -385,26 +404,19 @@ impl Frame {
         items.iter().map(item).collect()
     }
 
-    /// Reads one page of categories, because this runs for every page. A last item leads to those that do not fit.
-    fn collections_menu(&self, read: &dyn ReadBytes) -> Result<Vec<MenuLink>, Fault> {
-        let page = categories(read, None, shop::pagination::MAX_LIMIT)?;
-        let mut all = page.items;
-        all.retain(|(slug, category)| !shop::replay::is_stand_in(slug, &category.details));
-        all.sort_by_key(|(_, category)| category.details.position);
-        let below =
-            |parent: Option<Slug>| all.iter().filter(move |(_, category)| category.details.parent == parent);
-        let item = |(slug, category): &(Slug, Category)| {
-            let links = below(Some(slug.clone()))
-                .take(MENU_LINKS)
-                .map(|(slug, inner)| self.collection_link(slug, inner));
-            MenuLink { links: links.collect(), ..self.collection_link(slug, category) }
+    /// A last item leads to the collections that do not fit.
+    fn collections_menu(&self, read: &dyn ReadBytes, outline: &Outline) -> Result<Vec<MenuLink>, Fault> {
+        let links = |found: Vec<(Slug, Category)>| {
+            Vec::from_iter(found.iter().map(|(slug, category)| self.collection_link(slug, category)))
         };
-        let mut menu = Vec::from_iter(below(None).take(MENU_COLLECTIONS).map(item));
-        let rest = below(None).skip(MENU_COLLECTIONS).take(MENU_LINKS);
-        let links = Vec::from_iter(rest.map(|(slug, category)| self.collection_link(slug, category)));
-        if !links.is_empty() || page.next.is_some() {
-            let title = self.texts.get("home", "all_collections").to_owned();
-            menu.push(MenuLink { title, url: Some(self.link("/collections")), links });
+        let mut menu = Vec::new();
+        for (slug, category) in outline.children(read, None, 0..MENU_COLLECTIONS)? {
+            let below = outline.children(read, Some(&slug), 0..MENU_LINKS)?;
+            menu.push(MenuLink { links: links(below), ..self.collection_link(&slug, &category) });
+        }
+        let rest = outline.children(read, None, MENU_COLLECTIONS..MENU_COLLECTIONS + MENU_LINKS)?;
+        if !rest.is_empty() {
+            menu.push(MenuLink { links: links(rest), ..self.all_collections_link() });
         }
         Ok(menu)
     }

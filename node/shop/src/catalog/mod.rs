@@ -17,6 +17,7 @@ mod line_field;
 mod line_field_value;
 pub mod membership;
 mod outcome;
+mod outline;
 mod private_file;
 mod product;
 mod quantity_rule;
@@ -47,6 +48,7 @@ pub use image_removal::{DeletedImages, ImageDeletion, NewImage, NewImages, hashe
 pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
 pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};
 pub use outcome::{Change, Outcome, Upserted};
+pub use outline::{Outline, OutlineCache};
 pub use private_file::{
     FILE_PIECE_BYTES, FileUpload, FileUploads, MAX_PRIVATE_FILE_BYTES, PrivateFile, PrivateFiles,
     file_checksum, file_pieces, file_upload, incomplete_files, part_missing, private_file,

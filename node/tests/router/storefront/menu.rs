@@ -1,6 +1,9 @@
 //! The menu that is made from the collections.
 
+use std::ops::RangeInclusive;
+
 use serde_json::json;
+use shop::catalog::CreateCategory;
 
 use super::{Shop, between, has};
 
@@ -8,15 +11,48 @@ use super::{Shop, between, has};
 async fn every_collection_is_reachable_from_the_menu() {
     let shop = Shop::open().await;
     let mut links = vec!["\"/collections/goods\"".to_owned()];
-    for (numbers, path, start) in [(2..=7, "/", "id=\"menu\""), (8..=101, "/collections", "<main")] {
-        for number in numbers {
-            shop.admin("POST /admin/v1/categories", json!({"title": format!("Shelf {number}")})).await;
-            links.push(format!("\"/collections/shelf-{number}\""));
-        }
-        let page = shop.browser().page(path).await;
-        has(between(&page, start, "</header>"), &Vec::from_iter(links.iter().map(String::as_str)));
-        has(between(&page, "id=\"menu\"", "</nav>"), &["\"/collections\">All collections"]);
+    for number in 2..=7 {
+        shop.admin("POST /admin/v1/categories", json!({"title": format!("Shelf {number}")})).await;
+        links.push(format!("\"/collections/shelf-{number}\""));
     }
+    links.push("\"/collections\">All collections".to_owned());
+    let page = shop.browser().page("/").await;
+    has(between(&page, "id=\"menu\"", "</nav>"), &Vec::from_iter(links.iter().map(String::as_str)));
+
+    add_shelves(&shop, 8..=101);
+    links.pop();
+    links.extend((8..=101).map(|number| format!("\"/collections/shelf-{number}\"")));
+    links.extend(["\"/collections?page=2\"".to_owned(), "\"/collections?page=3\"".to_owned()]);
+    let mut listed = String::new();
+    for path in ["/collections", "/collections?page=2", "/collections?page=3"] {
+        listed += between(&shop.browser().page(path).await, "<main", "</main>");
+    }
+    has(&listed, &Vec::from_iter(links.iter().map(String::as_str)));
+    assert_eq!(listed.matches("\"/collections/shelf-").count(), 100);
+    assert_eq!(shop.browser().get("/collections?page=4").await.status, 404);
+}
+
+fn add_shelves(shop: &Shop, numbers: RangeInclusive<u32>) {
+    for number in numbers {
+        let slug = format!("shelf-{number}").parse().unwrap();
+        shop.harness.run(CreateCategory { slug, title: format!("Shelf {number}"), details: Box::default() });
+    }
+}
+
+#[tokio::test]
+async fn the_last_of_thousands_of_collections_is_shown_and_offered() {
+    let shop = Shop::open().await;
+    add_shelves(&shop, 1..=2_000);
+    for (title, details) in [("Wine", json!({"position": -1})), ("Yarn", json!({"parent": "goods"}))] {
+        shop.admin("POST /admin/v1/categories", json!({"title": title, "details": details})).await;
+    }
+    let page = shop.browser().page("/collections/goods").await;
+    has(between(&page, "id=\"menu\"", "</nav>"), &["\"/collections/wine\""]);
+    has(between(&page, "<main", "</main>"), &["\"/collections/yarn\""]);
+    let page = shop.browser().page("/collections/all").await;
+    assert!(page.matches("\"/collections/shelf-").count() < 200);
+    let form = shop.harness.admin("GET /console/products/new", &[], "").await.text;
+    assert!(form.contains("value=\"yarn\""));
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::response::Response;
+use shop::catalog::OutlineCache;
 use shop::command::Dedupe;
 use shop::ids::RequestId;
 use shop::pricing::RulesCache;
@@ -178,6 +179,7 @@ pub struct Shared {
     pub queue: Queue,
     /// The promotions, tax and shipping by which quotes are priced.
     pub rules: RulesCache,
+    pub outline: OutlineCache,
     pub provider_cache: ProviderCache,
     pub themes: shopnode_theme::Themes,
 }
@@ -220,6 +222,7 @@ impl App {
             overflow: Overflow::default(),
             queue: Queue::default(),
             rules: RulesCache::default(),
+            outline: OutlineCache::default(),
             provider_cache: ProviderCache::default(),
             themes: shopnode_theme::Themes::default(),
         }))

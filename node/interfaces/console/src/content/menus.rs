@@ -29,7 +29,11 @@ fn shown(page: &Page, settings: &StorefrontSettings, language: Option<Language>)
     let app = &page.call.app;
     let read = app.read_now(|view| {
         let frame = Frame::read(view, &page.settings, settings, Locale { language, currency: None }, "")?;
-        Ok(frame.with_blogs(view, settings, app.clock.now())?)
+        Ok(frame.with_collections(view, settings, &app.outline)?.with_blogs(
+            view,
+            settings,
+            app.clock.now(),
+        )?)
     });
     let frame = read?.value;
     let all_products = item(&frame.all_products_link());

@@ -5,19 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use serde_json::{Value, json};
 use shop::Currency;
-use shop::catalog::{Categories, Category, Sku, Slug, sku};
+use shop::catalog::{Sku, Slug, sku};
 use shop::storefront::storefront;
 use shop::user::Scope;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::ProductsQuery;
 use shopnode_app::lists::list_products;
 use shopnode_gateway::Problem;
-use storage::{Read, Span};
 
 use crate::kit::{Form, Page, keyed};
 
 const SELECTIONS: [&str; 3] = ["products", "get_products", "excluded"];
-const MAX_COLLECTIONS: usize = 1_000;
 /// As many as a promotion can have.
 const MAX_CHOSEN: usize = 2_500;
 const FOUND_PRODUCTS: u16 = 8;
@@ -31,19 +29,18 @@ struct Variant {
     options: String,
 }
 
-/// Returns the slugs and titles of the collections.
+/// Returns the slugs and titles of all collections, by title.
 pub async fn collections(page: &Page) -> Result<Vec<(Slug, String)>, Problem> {
-    Ok(categories(page).await?.into_iter().map(|(slug, category)| (slug, category.title)).collect())
-}
-
-async fn categories(page: &Page) -> Result<Vec<(Slug, Category)>, Problem> {
-    let most = if page.may(Scope::CatalogRead) { MAX_COLLECTIONS } else { 0 };
-    let all = page.call.read(move |view| {
-        Ok(view.scan::<Categories>(Span::all()).take(most).collect::<Result<Vec<_>, _>>()?)
+    if !page.may(Scope::CatalogRead) {
+        return Ok(Vec::new());
+    }
+    let app = page.call.app.clone();
+    let read = page.call.read(move |view| {
+        let mut all = app.outline.get(view)?.titles.clone();
+        all.sort_by_cached_key(|(_, title)| title.to_lowercase());
+        Ok(all)
     });
-    let mut all = all.await?.value;
-    all.sort_by_cached_key(|(_, category)| category.title.to_lowercase());
-    Ok(all)
+    Ok(read.await?.value)
 }
 
 /// Returns the currencies in which shoppers pay, the shop's own first.

@@ -10,7 +10,7 @@ use shopnode_files::import::{Decimal, field_number};
 use shopnode_gateway::Problem;
 use storage::{Read, Span};
 
-use super::{MAX_CHOICES, wrong};
+use super::wrong;
 use crate::kit::{Form, Page};
 
 /// Returns what the inputs need, and brings the values into the form of their types. One that does not fit becomes a text.
@@ -19,7 +19,7 @@ pub(super) async fn prepare(page: &Page, details: &mut ProductDetails) -> Result
         let all = fields(view)?;
         let mut pages = Vec::new();
         if all.iter().any(|field| field.kind == FieldType::Page) {
-            for found in view.scan(Span::<Pages>::all()).take(MAX_CHOICES) {
+            for found in view.scan(Span::<Pages>::all()) {
                 let (slug, page) = found?;
                 pages.push((slug, page.content.title));
             }

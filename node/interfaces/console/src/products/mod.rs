@@ -16,24 +16,20 @@ mod list;
 mod options;
 mod private_files;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-use shop::catalog::Categories;
 use shop::storefront::storefront;
 use shop::user::Scope;
 use shop::{Currency, Detail, detail};
 use shopnode_api_types::media::MAX_VIDEO_BYTES;
 use shopnode_gateway::{Media, Policy, Problem, Routes};
 use shopnode_operations::{self as op, Operation};
-use storage::{Read, Span};
 
 use crate::kit::{ConsoleRoutes, Form, Page};
 
 /// Without JavaScript, all new images come with the form.
 const FORM_WITH_IMAGES_BYTES: usize = 32 << 20;
-/// The most collections that a field offers.
-const MAX_CHOICES: usize = 500;
 /// The most variants or picked products that a form shows at once.
 const MAX_SHOWN: usize = 100;
 
@@ -84,18 +80,15 @@ fn with_images(operation: impl Operation) -> Policy {
 async fn choices(page: &Page) -> Result<Value, Problem> {
     page.call.require(Scope::CatalogRead)?;
     let own = page.settings.currency;
+    let collections = crate::discounts::collections(page).await?;
     let read = page.call.read(move |view| {
-        let mut collections = Vec::new();
-        for found in view.scan(Span::<Categories>::all()).take(MAX_CHOICES) {
-            let (slug, category) = found?;
-            collections.push((slug, category.title));
-        }
-        collections.sort_by_cached_key(|(_, title)| title.to_lowercase());
+        let titles = BTreeMap::from_iter(collections.iter().map(|(slug, title)| (slug.as_str(), title)));
         let settings = storefront(view)?.settings;
         let others: BTreeSet<Currency> =
             settings.currencies.into_iter().filter(|other| *other != own).collect();
         Ok(json!({
             "collections": collections,
+            "collection_titles": titles,
             "currencies": Vec::from_iter([own].into_iter().chain(others)),
         }))
     });

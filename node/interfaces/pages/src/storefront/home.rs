@@ -1,10 +1,10 @@
 //! The home page, and the list of collections.
 
 use axum::response::Response;
+use http::Uri;
 use serde::Serialize;
-use shop::catalog::{Category, Slug, categories};
+use shop::catalog::{Category, Slug};
 use shop::design::default_home;
-use shop::pagination::MAX_LIMIT;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
 use shopnode_cluster::replica::changes::PRODUCTS;
@@ -13,19 +13,19 @@ use shopnode_theme::{Image, MenuLink, TemplateValues};
 use storage::{Fault, View};
 
 use super::card::newest;
+use super::content::not_found;
 use super::list::Listing;
 use super::offer::stored_image;
 use super::product::published;
 use super::sections::Sections;
 use super::structured;
 use super::visit::{Dependencies, Head, Visit};
+use crate::form::parameter;
 
 pub const TILES: usize = 4;
-/// The most categories that are read to list the collections.
-const MAX_CATEGORIES: usize = 2_000;
-/// The products among which a tile looks for an image, and the tiles that may search for theirs.
+pub const COLLECTIONS_PER_PAGE: usize = 48;
+/// The products among which a tile looks for an image.
 const CANDIDATES: u16 = 4;
-const MAX_SEARCHES: usize = 48;
 
 #[derive(Serialize)]
 struct HomePage {
@@ -59,34 +59,37 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
     visit.public("pages/home.html", &HomePage { head, sections: sections.list }, sections.shows)
 }
 
-pub async fn collections(visit: Visit, call: Call) -> Result<Response, Problem> {
+pub async fn collections(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
+    let number = parameter(&uri, "page").and_then(|text| text.parse::<u16>().ok());
+    let number = usize::from(number.unwrap_or(1).max(1));
+    let end = number * COLLECTIONS_PER_PAGE;
+    let app = call.app.clone();
+    let read = call.read(move |view| {
+        let outline = app.outline.get(view)?;
+        Ok((outline.children(view, None, end - COLLECTIONS_PER_PAGE..end)?, outline.count(None)))
+    });
+    let (found, count) = read.await?.value;
+    if found.is_empty() && number > 1 {
+        return not_found(&visit).await;
+    }
     let mut shows = Dependencies::default();
     shows.add(PRODUCTS);
-    let found = call.read(|view| Ok(children(view, None)?)).await?.value;
-    let collections = tiles(&visit, &call, found, &mut shows).await?;
-    let head = Head { is_indexed: true, ..visit.head("/collections") };
+    let mut collections = tiles(&visit, &call, found, &mut shows).await?;
+    // A tile, because every theme shows those.
+    if end < count {
+        let url = Some(visit.frame.link(&page_path(number + 1)));
+        let link = MenuLink { title: visit.text("list", "next"), url, links: Vec::new() };
+        collections.push(Tile { link, image: None });
+    }
+    let head = Head { is_indexed: true, ..visit.head(&page_path(number)) };
     visit.public("pages/collections.html", &CollectionsPage { head, collections }, shows)
 }
 
-/// Returns the subcategories of a category, or the top-level ones, in the merchant's order.
-pub fn children(view: &View<'_>, parent: Option<&Slug>) -> Result<Vec<(Slug, Category)>, Fault> {
-    let mut found = Vec::new();
-    let mut after = None;
-    for _ in 0..MAX_CATEGORIES / MAX_LIMIT {
-        let page = categories(view, after, MAX_LIMIT)?;
-        found.extend(page.items.into_iter().filter(|(slug, category)| {
-            category.details.parent.as_ref() == parent && !shop::replay::is_stand_in(slug, &category.details)
-        }));
-        after = page.next;
-        if after.is_none() {
-            break;
-        }
-    }
-    found.sort_by_key(|(_, category)| category.details.position);
-    Ok(found)
+fn page_path(number: usize) -> String {
+    if number == 1 { "/collections".to_owned() } else { format!("/collections?page={number}") }
 }
 
-/// A collection without an image shows one of its products. In a long list, only the first have images.
+/// A collection without an image shows one of its products.
 pub async fn tiles(
     visit: &Visit,
     call: &Call,
@@ -97,14 +100,14 @@ pub async fn tiles(
     let stored = call.read(move |view| {
         let mut tiles = Vec::new();
         for (slug, category) in collections {
-            let image = if tiles.len() < MAX_LIMIT { cover(view, &slug, &category)? } else { None };
+            let image = cover(view, &slug, &category)?;
             tiles.push((Tile { link: reader.frame.collection_link(&slug, &category), image }, slug));
         }
         Ok(tiles)
     });
     let mut tiles = stored.await?.value;
     // Only the read model knows the products of conditions and of subcollections.
-    for (tile, slug) in tiles.iter_mut().take(MAX_SEARCHES) {
+    for (tile, slug) in &mut tiles {
         if tile.image.is_none() {
             let query = SearchQuery {
                 collection: Some(slug.clone()),

@@ -11,7 +11,7 @@ use shopnode_gateway::{Call, Problem};
 use shopnode_theme::{Image, TemplateValues};
 use storage::{Fault, View};
 
-use super::home::{TILES, children, tiles};
+use super::home::{TILES, tiles};
 use super::list::Listing;
 use super::visit::{Dependencies, Visit};
 use super::wholesale::advertises;
@@ -46,8 +46,9 @@ impl Sections {
                 } else if setting.kind == SettingType::Products {
                     sections.add_products(visit, call, &mut shown, &setting.name, &wanted).await?;
                 } else {
+                    let app = call.app.clone();
                     let found = call.read(move |view| match wanted.is_empty() {
-                        true => Ok(Vec::from_iter(children(view, None)?.into_iter().take(TILES))),
+                        true => Ok(app.outline.get(view)?.children(view, None, 0..TILES)?),
                         false => Ok(existing(view, &wanted)?),
                     });
                     let tiles = tiles(visit, call, found.await?.value, &mut sections.shows).await?;

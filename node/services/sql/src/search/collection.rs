@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 
 use shop::Currency;
-use shop::catalog::membership::{Candidate, Label, Rule, Test, Tree};
-use shop::catalog::{CategorySort, Slug, category};
+use shop::catalog::membership::{Candidate, Label, Rule, Test};
+use shop::catalog::{CategorySort, Outline, Slug, category};
 use shopnode_api_types::catalog::SearchSort;
 use storage::{Fault, ReadBytes};
 
@@ -40,7 +40,7 @@ impl Collection {
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn read(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<Collection>, Fault> {
+    pub fn read(read: &dyn ReadBytes, outline: &Outline, slug: &Slug) -> Result<Option<Collection>, Fault> {
         let Some(top) = category(read, slug)? else { return Ok(None) };
         let mut collection = Collection {
             sort: match top.details.sort {
@@ -55,9 +55,12 @@ impl Collection {
             unkeyed: Vec::new(),
             currencies: Vec::new(),
         };
-        for (slug, details) in Tree::read(read, |details| details)?.branch(slug) {
+        for (slug, in_tree) in outline.tree.branch(slug) {
             collection.add_rule(vec![Test::Has(key(Label::Category(slug.clone())))]);
-            let Some(details) = details else { continue };
+            if in_tree.is_none() {
+                continue;
+            }
+            let Some(details) = category(read, slug)?.map(|found| found.details) else { continue };
             for id in &details.products {
                 collection.picked.entry(id.0).or_insert(UNPLACED);
             }

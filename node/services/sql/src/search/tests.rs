@@ -2,7 +2,8 @@ use serde_json::{Value, json};
 use shop::actor::Caller;
 use shop::catalog::fixtures::create;
 use shop::catalog::{
-    CreateCategory, DeleteProduct, Slug, Status, UpdateCategory, UpdateProduct, product, product_by_slug,
+    CreateCategory, DeleteProduct, Outline, Slug, Status, UpdateCategory, UpdateProduct, product,
+    product_by_slug,
 };
 use shop::inventory::SetStock;
 use shop::order::testing::{fence, lines, sku};
@@ -61,10 +62,10 @@ async fn try_find(bench: &Bench, query: &str) -> Result<Found, Error> {
     let query = SearchQuery::parse(&pairs).unwrap();
     let now = bench.desk.harness.now();
     let settings = settings(&bench.desk.harness.view()).unwrap();
-    let collection = query
-        .collection
-        .as_ref()
-        .map(|slug| Collection::read(&bench.desk.harness.view(), slug).unwrap().unwrap());
+    let collection = query.collection.as_ref().map(|slug| {
+        let view = bench.desk.harness.view();
+        Collection::read(&view, &Outline::read(&view).unwrap(), slug).unwrap().unwrap()
+    });
     let languages = storefront(&bench.desk.harness.view()).unwrap().settings.languages;
     let listings = bench.model.listings();
     bench.read(move |db| search(db, &listings, &query, collection.as_ref(), &settings, &languages, now)).await

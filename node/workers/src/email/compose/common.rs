@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use shop::catalog::OutlineCache;
 use shop::design::live_design;
 use shop::email::{EmailSettings, email_settings, merchant_addresses, recipient_key};
 use shop::pricing::tax::TaxSystem;
@@ -28,6 +29,7 @@ pub struct Common {
     legal_texts: Vec<(Language, Vec<Block<String>>)>,
     /// The bodies of legal pages that were converted last, each with its lines.
     converted: Vec<(String, Vec<String>)>,
+    outline: OutlineCache,
 }
 
 impl Common {
@@ -40,12 +42,14 @@ impl Common {
             frames: Vec::new(),
             legal_texts: Vec::new(),
             converted: Vec::new(),
+            outline: OutlineCache::default(),
         })
     }
 
     /// Keeps what an earlier copy has computed, and no change of the shop can outdate.
     pub fn after(self, earlier: Option<Self>) -> Self {
-        Self { converted: earlier.map(|earlier| earlier.converted).unwrap_or_default(), ..self }
+        let Some(Self { converted, outline, .. }) = earlier else { return self };
+        Self { converted, outline, ..self }
     }
 
     /// Returns the merchant's address that a notice names.
@@ -72,7 +76,11 @@ impl Common {
             storefront.languages = vec![language.to_string()];
         }
         let locale = Locale { language: Some(language), currency: None };
-        let frame = Frame::read(view, &self.settings, &storefront, locale, base)?;
+        let mut frame = Frame::read(view, &self.settings, &storefront, locale, base)?;
+        // The built-in emails show no menu.
+        if self.theme.number != 0 {
+            frame = frame.with_collections(view, &storefront, &self.outline)?;
+        }
         let mut frame = frame.with_design(view, &self.theme, &live_design(view, &storefront)?)?;
         let system = TaxSystem::of_shop(view, &storefront)?;
         if let Some(id) = system.and_then(|system| system.read_id(frame.vat_id.as_deref()?)) {

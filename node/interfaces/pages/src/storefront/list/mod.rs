@@ -24,7 +24,7 @@ use storage::{Fault, View};
 use self::filters::{Choices, Filters, PAGE_SIZE};
 use super::card::{Card, newest};
 use super::content::{not_found, summary};
-use super::home::children;
+use super::home::COLLECTIONS_PER_PAGE;
 use super::offer::{Offered, Swatch};
 use super::product::published;
 use super::structured;
@@ -161,8 +161,7 @@ pub async fn collection(
         let found = find_category(view, &slug)?;
         let parents =
             ancestors(&reader, view, found.as_ref().and_then(|(_, found)| found.details.parent.as_ref()))?;
-        let below = children(view, found.as_ref().map(|(slug, _)| slug))?;
-        let below = below.iter().map(|(slug, child)| reader.frame.collection_link(slug, child)).collect();
+        let below = children(&reader, view, found.as_ref().map(|(slug, _)| slug))?;
         Ok((found, parents, below))
     });
     let (found, parents, children) = found.await?.value;
@@ -266,6 +265,20 @@ impl ListPage {
 fn find_category(view: &View<'_>, slug: &str) -> Result<Option<(Slug, shop::catalog::Category)>, Fault> {
     let Ok(slug) = slug.parse() else { return Ok(None) };
     Ok(category(view, &slug)?.map(|found| (slug, found)))
+}
+
+/// Returns links to all subcollections. Without a parent, returns the first top-level collections and a link to the rest.
+fn children(visit: &Visit, view: &View<'_>, parent: Option<&Slug>) -> Result<Vec<MenuLink>, Fault> {
+    let outline = visit.app.outline.get(view)?;
+    let count = outline.count(parent);
+    let most = if parent.is_some() { count } else { COLLECTIONS_PER_PAGE };
+    let found = outline.children(view, parent, 0..most)?;
+    let mut links =
+        Vec::from_iter(found.iter().map(|(slug, child)| visit.frame.collection_link(slug, child)));
+    if most < count {
+        links.push(visit.frame.all_collections_link());
+    }
+    Ok(links)
 }
 
 /// Returns links to a collection and to those above it, the topmost first.

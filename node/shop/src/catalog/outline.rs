@@ -1,0 +1,111 @@
+//! How the categories are nested and ordered. No table is in that order, so a node derives it once for each change.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use storage::{Fault, Read, ReadBytes, Span, TableDigest, TableId, View};
+
+use super::membership::Tree;
+use super::{Categories, Category, Slug};
+use crate::replay::is_stand_in;
+
+#[derive(Debug)]
+pub struct Outline {
+    /// All categories, by slug.
+    pub titles: Vec<(Slug, String)>,
+    pub tree: Tree<()>,
+    /// The collections that the storefront lists, by parent, each with its position.
+    listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>>,
+}
+
+/// The outline that was read last. Each use compares the digest of the categories, so it always fits the view.
+#[derive(Debug, Default)]
+pub struct OutlineCache(Mutex<Option<(TableDigest, Arc<Outline>)>>);
+
+impl OutlineCache {
+    pub fn get(&self, view: &View<'_>) -> Result<Arc<Outline>, Fault> {
+        let digest = view.digests().table(TableId::of::<Categories>().prefix);
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((known, outline)) = kept.as_ref()
+            && *known == digest
+        {
+            return Ok(Arc::clone(outline));
+        }
+        let outline = Arc::new(Outline::read(view)?);
+        *kept = Some((digest, Arc::clone(&outline)));
+        Ok(outline)
+    }
+}
+
+impl Outline {
+    /// Reads every category.
+    pub fn read(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut titles = Vec::new();
+        let mut listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>> = BTreeMap::new();
+        for entry in read.scan::<Categories>(Span::all()) {
+            let (slug, Category { title, details, .. }) = entry?;
+            if !is_stand_in(&slug, &details) {
+                listed.entry(details.parent.clone()).or_default().push((details.position, slug.clone()));
+            }
+            titles.push((slug, title));
+        }
+        for siblings in listed.values_mut() {
+            siblings.sort();
+        }
+        Ok(Self { titles, tree: Tree::read(read, |_| ())?, listed })
+    }
+
+    /// Returns how many collections are listed below a parent, or at the top.
+    pub fn count(&self, parent: Option<&Slug>) -> usize {
+        self.listed.get(&parent.cloned()).map_or(0, Vec::len)
+    }
+
+    /// Returns those of them that have these places in the merchant's order.
+    pub fn children(
+        &self,
+        read: &dyn ReadBytes,
+        parent: Option<&Slug>,
+        places: Range<usize>,
+    ) -> Result<Vec<(Slug, Category)>, Fault> {
+        let Some(siblings) = self.listed.get(&parent.cloned()) else { return Ok(Vec::new()) };
+        let mut found = Vec::new();
+        for (_, slug) in siblings.iter().take(places.end).skip(places.start) {
+            found.extend(read.get::<Categories>(slug)?.map(|category| (slug.clone(), category)));
+        }
+        Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::OutlineCache;
+    use crate::catalog::fixtures::{create, tea};
+    use crate::catalog::{CategoryDetails, CreateCategory};
+    use crate::testing::Harness;
+    use crate::version::VERSIONS;
+
+    fn add(harness: &mut Harness, slug: &str, position: i32) {
+        let details = Box::new(CategoryDetails { position, ..CategoryDetails::default() });
+        harness.ok(CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned(), details });
+    }
+
+    #[test]
+    fn the_outline_is_read_again_only_when_a_category_changes() {
+        let mut harness = Harness::new();
+        harness.active_version = VERSIONS.most;
+        let cache = OutlineCache::default();
+        add(&mut harness, "tea", 0);
+        let first = cache.get(&harness.view()).unwrap();
+        create(&mut harness, tea("green", "TEA-1"));
+        assert!(Arc::ptr_eq(&first, &cache.get(&harness.view()).unwrap()));
+
+        add(&mut harness, "wine", -1);
+        add(&mut harness, "cups", 0);
+        let view = harness.view();
+        let later = cache.get(&view).unwrap().children(&view, None, 1..9).unwrap();
+        assert_eq!(Vec::from_iter(later.iter().map(|(slug, _)| slug.as_str())), ["cups", "tea"]);
+    }
+}
