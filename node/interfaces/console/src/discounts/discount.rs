@@ -36,10 +36,8 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
     let found = async {
         let query = PromotionsQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
         let now = page.call.app.clock.now();
-        let read = page
-            .call
-            .read(move |view| Ok((query.promotions(view, now)?, sales::matching(view, &query, now)?)));
-        let (list, sales) = read.await?.value;
+        let sales = sales::matching(&page, &query, now).await?;
+        let list = page.call.read(move |view| Ok(query.promotions(view, now)?)).await?.value;
         Ok::<_, Problem>(json!({"list": list, "sales": sales}))
     };
     page.list("discounts/list.html", found.await)

@@ -1,87 +1,87 @@
 //! Sales. They have no record of their own: a sale is the price rules that share a name and a period.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use serde::Serialize;
 use serde_json::{Value, json};
-use shop::Timestamp;
-use shop::catalog::{Skus, Slug};
-use shop::ids::ProductId;
-use shop::pricing::PriceRule;
+use shop::catalog::Slug;
+use shop::{Code, Timestamp};
 use shopnode_api_types::catalog::{MAX_CHANGED_PRODUCTS, ProductView};
 use shopnode_api_types::pricing::{PromotionState, PromotionsQuery};
-use storage::{Fault, Read, Span, View};
+use shopnode_gateway::Problem;
+use shopnode_sql::Lane;
+use shopnode_sql::lists::{Sale, SalesQuery, sales};
 
-const MAX_VARIANTS: usize = 50_000;
+use crate::kit::{Page, keyed};
+
 const MAX_SALES: usize = 100;
 
-#[derive(Serialize)]
-struct Sale {
-    /// The rule with the lowest price in the first currency.
-    rule: PriceRule,
-    /// The highest price in that currency.
-    highest: i64,
-    state: PromotionState,
-    products: BTreeSet<ProductId>,
-}
-
-type Sales = BTreeMap<(Slug, Option<Timestamp>, Option<Timestamp>), Sale>;
-
-fn state(rule: &PriceRule, now: Timestamp) -> PromotionState {
-    match (rule.from, rule.until) {
+fn state(from: Option<Timestamp>, until: Option<Timestamp>, now: Timestamp) -> PromotionState {
+    match (from, until) {
         (_, Some(until)) if until <= now => PromotionState::Ended,
         (Some(from), _) if now < from => PromotionState::Scheduled,
         _ => PromotionState::Active,
     }
 }
 
-fn add(sales: &mut Sales, product: ProductId, rule: &PriceRule, state: PromotionState) {
-    let first = || Sale { rule: rule.clone(), highest: 0, state, products: BTreeSet::new() };
-    let sale = sales.entry((rule.list.clone(), rule.from, rule.until)).or_insert_with(first);
-    sale.products.insert(product);
-    if sale.rule.price.currency == rule.price.currency {
-        sale.rule.price.amount = sale.rule.price.amount.min(rule.price.amount);
-        sale.highest = sale.highest.max(rule.price.amount);
-    }
+fn row(sale: &Sale, now: Timestamp) -> Value {
+    json!({
+        "rule": {"list": sale.list, "from": sale.from, "until": sale.until, "price": sale.lowest},
+        "highest": sale.highest, "state": state(sale.from, sale.until, now),
+        "count": sale.product_count, "products": sale.products,
+    })
 }
 
 /// Returns the sales that match the filters of the list of discounts. Only its first page has any.
-pub fn matching(view: &View<'_>, query: &PromotionsQuery, now: Timestamp) -> Result<Value, Fault> {
-    let words = query.q.as_deref().map(Slug::derive);
-    let has_words = |name: &Slug| match &words {
-        Some(words) => words.as_ref().is_some_and(|words| name.as_str().contains(words.as_str())),
-        None => true,
+pub async fn matching(page: &Page, query: &PromotionsQuery, now: Timestamp) -> Result<Value, Problem> {
+    let name = match query.q.as_deref() {
+        Some(words) => Slug::derive(words).map(|name| name.to_string()),
+        None => Some(String::new()),
     };
-    let mut sales = Sales::new();
-    let mut is_partial = false;
-    for (scanned, entry) in view.scan::<Skus>(Span::all()).take_while(|_| query.cursor.is_none()).enumerate()
-    {
-        if scanned == MAX_VARIANTS || sales.len() >= MAX_SALES {
-            is_partial = true;
-            break;
-        }
-        let (_, record) = entry?;
-        for rule in record.details.price_rules.iter().filter(|rule| rule.is_public() && has_words(&rule.list))
-        {
-            let state = state(rule, now);
-            if query.state.is_none_or(|wanted| wanted == state) {
-                add(&mut sales, record.product, rule, state);
+    let mut found = Vec::new();
+    let mut problem = None;
+    if let Some(name) = name.filter(|_| query.cursor.is_none()) {
+        let query = SalesQuery {
+            name,
+            state: query.state,
+            now,
+            currency: page.settings.currency,
+            most_sales: MAX_SALES + 1,
+            most_products: MAX_CHANGED_PRODUCTS,
+        };
+        match page.call.query(Lane::Quick, move |db| sales(db, &query)).await {
+            Ok(read) => found = read.value,
+            // The other discounts are listed while the read model is not ready.
+            Err(refused) if matches!(refused.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => {
+                problem = Some(keyed(refused.detail()));
             }
+            Err(refused) => return Err(refused),
         }
     }
-    Ok(
-        json!({"rows": Vec::from_iter(sales.into_values()), "is_partial": is_partial, "most": MAX_CHANGED_PRODUCTS}),
-    )
+    let rows = Vec::from_iter(found.iter().take(MAX_SALES).map(|sale| row(sale, now)));
+    let is_partial = found.len() > MAX_SALES;
+    Ok(json!({"rows": rows, "is_partial": is_partial, "problem": problem, "most": MAX_CHANGED_PRODUCTS}))
 }
 
-/// Returns the running and the scheduled sales of a product.
+/// Returns the running and the scheduled sales of a product, each in its first currency.
 pub fn of_product(product: &ProductView, now: Timestamp) -> Value {
-    let mut sales = Sales::new();
+    let mut found = BTreeMap::new();
     for rule in product.variants.iter().flat_map(|variant| &variant.details.price_rules) {
-        let state = state(rule, now);
-        if rule.is_public() && state != PromotionState::Ended {
-            add(&mut sales, product.id, rule, state);
+        if !rule.is_public() || state(rule.from, rule.until, now) == PromotionState::Ended {
+            continue;
+        }
+        let sale = found.entry((&rule.list, rule.from, rule.until)).or_insert_with(|| Sale {
+            list: rule.list.clone(),
+            from: rule.from,
+            until: rule.until,
+            lowest: rule.price,
+            highest: rule.price.amount,
+            product_count: 1,
+            products: vec![product.id],
+        });
+        if sale.lowest.currency == rule.price.currency {
+            sale.lowest.amount = sale.lowest.amount.min(rule.price.amount);
+            sale.highest = sale.highest.max(rule.price.amount);
         }
     }
-    json!(Vec::from_iter(sales.into_values().take(MAX_SALES)))
+    json!(Vec::from_iter(found.values().take(MAX_SALES).map(|sale| row(sale, now))))
 }

@@ -9,6 +9,7 @@ pub(crate) mod held;
 mod orders;
 mod plan;
 mod products;
+pub(crate) mod sales;
 mod search;
 mod stock;
 #[cfg(test)]
@@ -25,6 +26,7 @@ pub use self::customers::{customers, each_customer};
 pub use self::held::held_orders;
 pub use self::orders::{each_order, orders};
 pub use self::products::{each_product, products};
+pub use self::sales::{Sale, SalesQuery, sales};
 pub use self::stock::{each_stock, stock};
 use crate::Error;
 

@@ -15,9 +15,13 @@ use shop::payment::{RefundStatus, RequestRefund, Source};
 use shop::user::fixtures::personal;
 use shop::user::{Address, CreateCustomer};
 use shopnode_api_types::order::OrdersQuery;
+use shopnode_api_types::pricing::PromotionState;
 use shopnode_api_types::{Cursor, Limit};
 
-use super::{customers, each_customer, each_order, each_product, each_stock, orders, products, stock};
+use super::{
+    SalesQuery, customers, each_customer, each_order, each_product, each_stock, orders, products, sales,
+    stock,
+};
 use crate::Error;
 use crate::testing::Bench;
 
@@ -461,4 +465,35 @@ async fn customers_products_and_stock_are_searched_and_filtered() {
         Ok(())
     });
     checked.await.unwrap();
+}
+
+#[tokio::test]
+async fn a_sale_has_all_its_products_and_the_range_of_their_prices() {
+    let mut bench = Bench::new();
+    let now = bench.desk.harness.now();
+    for (slug, amount) in [("a", 700), ("b", 500)] {
+        let mut content = tea(slug, slug);
+        let rules = json!([
+            {"list": "spring", "price": {"amount": amount, "currency": "EUR"}},
+            {"list": "summer", "price": {"amount": 1, "currency": "EUR"}, "from": now.plus_millis(3_600_000)},
+            {"list": "trade", "price": {"amount": 1, "currency": "EUR"}, "group": "trade"},
+        ]);
+        content.variants[0].details.price_rules = query(&rules);
+        bench.desk.harness.ok(CreateProduct { content });
+    }
+    let found = bench.read(move |db| {
+        let list = |state| {
+            let currency = shop::Currency::EUR;
+            sales(
+                db,
+                &SalesQuery { name: String::new(), state, now, currency, most_sales: 9, most_products: 1 },
+            )
+        };
+        Ok((list(None)?, list(Some(PromotionState::Scheduled))?))
+    });
+    let (all, scheduled) = found.await.unwrap();
+    assert_eq!(Vec::from_iter(all.iter().map(|sale| sale.list.as_str())), ["spring", "summer"]);
+    assert_eq!((all[0].lowest.amount, all[0].highest, all[0].from), (500, 700, None));
+    assert_eq!((all[0].product_count, all[0].products.len()), (2, 1));
+    assert_eq!(Vec::from_iter(scheduled.iter().map(|sale| sale.from)), [Some(now.plus_millis(3_600_000))]);
 }

@@ -10,6 +10,7 @@ use shop::user::Scope;
 
 use super::listings;
 use super::lists::{self, ADMIN_PRODUCT_WORDS};
+use crate::lists::sales::{SALES, add_sales};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 use crate::words::fold;
@@ -23,6 +24,7 @@ impl Projected for Products {
         &PRICES,
         &PRODUCT_CATEGORIES,
         &PRODUCT_TAGS,
+        &SALES,
         &listings::CATALOG_CARDS,
         &listings::CATALOG_CODES,
         &listings::CATALOG_LANGUAGES,
@@ -50,6 +52,7 @@ impl Projected for Products {
         for tag in product.tags.iter().map(|tag| fold(tag.trim())).collect::<BTreeSet<_>>() {
             add_product_tag(rows, id, tag);
         }
+        add_sales(rows, id, product);
         listings::add_all(rows, id, product);
     }
 }
