@@ -11,6 +11,7 @@ mod plan;
 mod products;
 pub(crate) mod sales;
 mod search;
+pub(crate) mod sold_out;
 mod stock;
 #[cfg(test)]
 mod tests;

@@ -32,10 +32,10 @@ const IS_LOW: &str = "(SELECT 1 FROM variants AS v CROSS JOIN stock AS s ON s.sk
 const LOW: &str = "(SELECT DISTINCT p.rowid AS at FROM stock AS s INDEXED BY stock_0 CROSS JOIN variants AS v ON v.sku = s.sku
     CROSS JOIN products AS p ON p.id = v.product_id WHERE v.tracks_stock AND s.available <= s.low_at)";
 
-/// Whether a product has a variant that is not tracked, or has units available.
-const HAS_STOCK: &str =
-    "EXISTS (SELECT 1 FROM variants AS v WHERE v.product_id = (SELECT id FROM products WHERE rowid = at)
-    AND (NOT v.tracks_stock OR EXISTS (SELECT 1 FROM stock AS s WHERE s.sku = v.sku AND +s.available > 0)))";
+/// Whether a product is sold out, and the products that are.
+const IS_SOLD_OUT: &str = "(SELECT 1 FROM admin_sold_out WHERE product_id = id)";
+const SOLD_OUT: &str =
+    "(SELECT p.rowid AS at FROM admin_sold_out CROSS JOIN products AS p ON p.id = product_id)";
 
 /// Returns a page of products.
 pub fn products(db: &Connection, query: &ProductsQuery) -> Result<CountedPage<ProductId>, Error> {
@@ -99,8 +99,10 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
         let test = format!("(SELECT 1 FROM admin_product_tags WHERE product_id = id AND tag = {tag})");
         list.filter(test, joined(rows));
     }
-    if let Some(is_out) = query.out_of_stock {
-        list.filter(if is_out { format!("NOT {HAS_STOCK}") } else { HAS_STOCK.to_owned() }, None);
+    match query.out_of_stock {
+        Some(true) => list.filter(IS_SOLD_OUT.to_owned(), joined(SOLD_OUT.to_owned())),
+        Some(false) => list.filter(format!("{IS_SOLD_OUT} IS NULL"), None),
+        None => {}
     }
     match query.low_stock {
         Some(true) => list.filter(IS_LOW.to_owned(), joined(LOW.to_owned())),

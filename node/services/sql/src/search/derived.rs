@@ -2,7 +2,7 @@
 //! the same transaction.
 //!
 //! `catalog_listings` joins each card with its stock, under the `rowid` that the full-text tables use. `catalog_sales` has
-//! the units that each product has sold.
+//! the units that each product has sold. The list of sold-out products changes with the listings, so it is updated from here.
 
 use std::collections::BTreeSet;
 
@@ -12,6 +12,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::ByNumber;
 use super::matching::FIELDS;
+use crate::lists::sold_out;
 use crate::schema::{Row, Table};
 
 pub(crate) const CREATE: &str = "
@@ -50,6 +51,7 @@ pub(super) fn sales_key(product_id: &str) -> i64 {
 pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     // SQLite would otherwise go by the index of titles, and read every table at random.
     db.execute(&format!("INSERT INTO catalog_listings {LISTINGS} ORDER BY products.rowid"), [])?;
+    sold_out::fill(db)?;
     merge_indexes(db, u32::MAX)?;
     add_sales(db, summed_sales(db)?)
 }
@@ -66,7 +68,7 @@ fn merge_indexes(db: &Connection, pages: u32) -> rusqlite::Result<()> {
 }
 
 /// Returns the number of wrong, missing and extra rows of each table.
-pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 2]> {
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 3]> {
     let stored = "SELECT * FROM catalog_listings";
     let listings = format!(
         "SELECT count(DISTINCT product) FROM (SELECT * FROM ({stored} EXCEPT {LISTINGS})
@@ -77,7 +79,11 @@ pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u
         *sales.entry(key).or_default() -= units;
     }
     let sales = sales.values().filter(|units| **units != 0).count() as u64;
-    Ok([("catalog_listings", db.query_one(&listings, [], |row| row.get(0))?), ("catalog_sales", sales)])
+    Ok([
+        ("catalog_listings", db.query_one(&listings, [], |row| row.get(0))?),
+        ("catalog_sales", sales),
+        ("admin_sold_out", sold_out::differences(db)?),
+    ])
 }
 
 /// Returns the units sold, by [`sales_key`].
@@ -172,6 +178,7 @@ impl Changes {
             let mut statement = db.prepare_cached(statement)?;
             self.products.iter().try_for_each(|product| statement.execute([product]).map(drop))?;
         }
+        sold_out::update(db, &self.products)?;
         add_sales(db, self.sales)
     }
 }

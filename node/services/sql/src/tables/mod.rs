@@ -59,5 +59,6 @@ pub(crate) const EXTRA: &[&str] = &[
     crate::search::derived::CREATE,
     crate::search::listings::CREATE,
     lists::VOCABULARIES,
+    crate::lists::sold_out::CREATE,
     crate::reports::daily::CREATE,
 ];
