@@ -11,7 +11,7 @@ use storage::Raw;
 use super::hashes;
 use super::position::Position;
 use crate::record::{Record, Statements, are_same};
-use crate::reports::daily;
+use crate::reports::{daily, stock_values};
 use crate::schema::{self, Row, Table};
 use crate::search::derived;
 use crate::tables::lists::ADMIN_PRODUCT_WORDS;
@@ -46,6 +46,7 @@ type FullText = BTreeMap<(&'static str, i64), (Vec<Row>, Age)>;
 /// What a batch changes in the tables that depend on several records.
 struct Changes {
     search: derived::Changes,
+    stock: stock_values::Changes,
     sums: Option<daily::Changes>,
 }
 
@@ -123,6 +124,7 @@ impl Writer {
     pub fn finish(self, position: &Position) -> Result<(), Error> {
         self.db.execute_batch(&EXTRA.concat())?;
         derived::fill(&self.db)?;
+        stock_values::fill(&self.db)?;
         // There is no journal yet, so a power cut could otherwise keep the position and lose rows.
         self.flush()?;
         let values = params![layout(), position.index, position.newest, position.digest];
@@ -186,9 +188,11 @@ impl Writer {
         // A new database gets its derived tables at the end.
         let mut changes = match age {
             Age::New => None,
-            Age::Stored => {
-                Some(Changes { search: derived::Changes::default(), sums: daily::Changes::new(&self.db)? })
-            }
+            Age::Stored => Some(Changes {
+                search: derived::Changes::default(),
+                stock: stock_values::Changes::default(),
+                sums: daily::Changes::new(&self.db)?,
+            }),
         };
         for (key, value) in records {
             let Some(record) = Record::of(key, value)? else { continue };
@@ -200,8 +204,9 @@ impl Writer {
             }
         }
         self.write_full_text(full_text)?;
-        let Some(Changes { search, sums }) = changes else { return Ok(()) };
+        let Some(Changes { search, stock, sums }) = changes else { return Ok(()) };
         search.apply(&self.db)?;
+        stock.apply(&self.db)?;
         sums.map_or(Ok(()), |mut sums| sums.apply(&self.db))
     }
 
@@ -248,6 +253,7 @@ impl Writer {
             }
             if let Some(changes) = changes {
                 changes.search.note(table, &stored, &rows);
+                changes.stock.note(table, &stored, &rows);
                 changes.sums.iter_mut().try_for_each(|sums| sums.note(table, &stored, &rows))?;
             }
             if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {

@@ -4,6 +4,7 @@ pub(crate) mod daily;
 pub(crate) mod entries;
 mod sales;
 mod stock;
+pub(crate) mod stock_values;
 mod sums;
 mod tax;
 #[cfg(test)]

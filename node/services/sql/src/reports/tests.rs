@@ -373,3 +373,17 @@ async fn stock_is_valued_at_price_and_at_cost() {
     let report = bench.read(move |db| super::stock(db, yen, false, 100)).await.unwrap();
     assert!(!json!(report).to_string().contains("USD") && report.totals.skus_without_cost.is_none());
 }
+
+#[tokio::test]
+async fn the_stock_report_follows_changes_without_reading_the_stock() {
+    let mut bench = Bench::new();
+    bench.catch_up().await;
+    bench.desk.harness.ok(SetStock { sku: sku("POT-1"), location: None, on_hand: 1, if_on_hand: None });
+    bench.desk.sell("JUG-1", 100, 3, shop::catalog::Backorder::Refuse);
+    bench.catch_up().await;
+    crate::testing::connect(&bench.model.shared.file()).execute("DELETE FROM stock", []).unwrap();
+    let report = bench.read(|db| super::stock(db, Currency::EUR, false, 2)).await.unwrap();
+    assert_eq!(Vec::from_iter(report.data.iter().map(|row| row.sku.as_str())), ["TEA-1", "POT-1"]);
+    assert_eq!((report.totals.skus, report.totals.units, report.has_more), (3, 14, true));
+    assert_eq!(report.totals.value_at_price.amount, 9_990 + 4_500 + 300);
+}

@@ -13,6 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::ByNumber;
 use super::matching::FIELDS;
 use crate::lists::sold_out;
+use crate::reports::stock_values;
 use crate::schema::{Row, Table};
 
 pub(crate) const CREATE: &str = "
@@ -67,8 +68,8 @@ fn merge_indexes(db: &Connection, pages: u32) -> rusqlite::Result<()> {
     Ok(())
 }
 
-/// Returns the number of wrong, missing and extra rows of each table.
-pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 3]> {
+/// Returns the number of wrong, missing and extra rows of each derived table, also of those outside the search.
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 4]> {
     let stored = "SELECT * FROM catalog_listings";
     let listings = format!(
         "SELECT count(DISTINCT product) FROM (SELECT * FROM ({stored} EXCEPT {LISTINGS})
@@ -83,6 +84,7 @@ pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u
         ("catalog_listings", db.query_one(&listings, [], |row| row.get(0))?),
         ("catalog_sales", sales),
         ("admin_sold_out", sold_out::differences(db)?),
+        ("stock_values", stock_values::differences(db)?),
     ])
 }
 
@@ -187,10 +189,10 @@ fn cell<'a>(table: &Table, row: &'a Row, name: &str) -> Option<&'a Value> {
     row.get(table.columns.iter().position(|column| column.name == name)?)
 }
 
-fn text<'a>(table: &Table, row: &'a Row, name: &str) -> &'a str {
+pub(crate) fn text<'a>(table: &Table, row: &'a Row, name: &str) -> &'a str {
     if let Some(Value::Text(text)) = cell(table, row, name) { text } else { "" }
 }
 
-fn number(table: &Table, row: &Row, name: &str) -> i64 {
+pub(crate) fn number(table: &Table, row: &Row, name: &str) -> i64 {
     if let Some(Value::Integer(number)) = cell(table, row, name) { *number } else { 0 }
 }

@@ -61,4 +61,5 @@ pub(crate) const EXTRA: &[&str] = &[
     lists::VOCABULARIES,
     crate::lists::sold_out::CREATE,
     crate::reports::daily::CREATE,
+    crate::reports::stock_values::CREATE,
 ];
