@@ -36,6 +36,7 @@ pub(super) struct Mentions {
 }
 
 impl Mentions {
+    /// The request must have [waited for the read model](Call::await_read_model).
     pub async fn find(call: &Call, email: &str, max_orders: usize) -> Result<Self, Problem> {
         let mut found = Self::default();
         for table in OfAddress::ALL {
@@ -43,7 +44,9 @@ impl Mentions {
             match table {
                 OfAddress::Orders => {
                     let address = email.clone();
-                    let orders = call.query(Lane::Quick, move |db| {
+                    // The state confirms each order, so the read model may still lack this request's erasures.
+                    let local = call.local();
+                    let orders = local.query(Lane::Quick, move |db| {
                         lists::orders_for_recipient(db, &address, max_orders + 1)
                     });
                     let orders = orders.await?.value;

@@ -27,8 +27,9 @@ use crate::imports::erasure::erase_previews;
 use crate::invoices::retention::{Erased, invoices_kept_until};
 use crate::orders::undelivered::check_delivered;
 
-/// The number of commands that one request sends at most. Each erases up to 100 orders.
-const ERASE_STEPS: usize = 64;
+/// The number of commands that one request sends at most. Each erases up to 100 orders. A repeated request begins
+/// with the first order again, so this must be enough for any customer.
+const ERASE_STEPS: usize = 10_000;
 
 pub fn customer_not_found() -> Problem {
     Problem::new(Code::NotFound, "customer not found, or not accessible with these credentials")

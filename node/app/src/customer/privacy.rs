@@ -53,10 +53,11 @@ impl Records {
         // The state's index lacks the orders that API clients have placed for guests.
         let guest = email.clone();
         let ids = customers.clone();
-        let (guest_orders, has_more_orders) = call
-            .query(Lane::Quick, move |db| lists::orders_with_email(db, &guest, &ids, MAX_ORDERS))
-            .await?
-            .value;
+        call.await_read_model().await?;
+        let local = call.local();
+        let orders =
+            local.query(Lane::Quick, move |db| lists::orders_with_email(db, &guest, &ids, MAX_ORDERS));
+        let (guest_orders, has_more_orders) = orders.await?.value;
         Ok(Records { email, customers, guest_orders, has_more_orders })
     }
 }
@@ -257,7 +258,7 @@ async fn erase_carts(call: &Call, email: String) -> Result<(), Problem> {
 /// # Errors
 /// `invalid_value`, `conflict` while a paid order is still to be shipped, and as [`Call::query`] and [`erase_customer`].
 pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasure, Problem> {
-    let records = Records::find(call, request).await?;
+    let records = Records::find(&call.linearizable(), request).await?;
     check_delivered(call, records.customers.clone(), records.guest_orders.clone()).await?;
     let kept_until =
         invoices_kept_until(call, records.customers.clone(), records.guest_orders.clone()).await?;
@@ -304,7 +305,8 @@ pub(super) fn awaits_shipment(order: &Order) -> bool {
 /// Erases what a signed-in customer's proven address has outside of accounts. Returns the last day on which invoices name them.
 pub(super) async fn erase_other_roles(call: &Call, id: CustomerId) -> Result<Option<Date>, Problem> {
     let request = PrivacyRequest { email: Private(load_customer(call, id).await?.1.email) };
-    let Records { email, guest_orders, has_more_orders, .. } = Records::find(call, request).await?;
+    let Records { email, guest_orders, has_more_orders, .. } =
+        Records::find(&call.linearizable(), request).await?;
     if has_more_orders {
         return Err(Problem::new(
             Code::LimitReached,

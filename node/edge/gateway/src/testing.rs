@@ -94,6 +94,8 @@ pub struct Direct {
     pub log_bytes: AtomicUsize,
     /// The size of all records that commands have written.
     pub state_bytes: AtomicUsize,
+    /// The highest index that the read model reports. A test lowers it to keep the read model behind.
+    pub read_model_limit: AtomicU64,
 }
 
 impl Direct {
@@ -431,6 +433,7 @@ impl<S: Site> Harness<S> {
             silence_ms: AtomicU64::new(7),
             log_bytes: AtomicUsize::new(0),
             state_bytes: AtomicUsize::new(0),
+            read_model_limit: AtomicU64::new(u64::MAX),
         });
         let countries = Countries::load(config.http.countries_file.as_deref()).unwrap();
         let outside_provider = shopnode_integrations::configured::open_id(&config).unwrap();
@@ -448,7 +451,9 @@ impl<S: Site> Harness<S> {
         let applied = core.clone();
         let replica = shopnode_sql::Replica {
             store: core.store.clone(),
-            index_of: Arc::new(move |_| Ok(applied.applied_now())),
+            index_of: Arc::new(move |_| {
+                Ok(applied.applied_now().min(applied.read_model_limit.load(Ordering::Relaxed)))
+            }),
             has_room: Arc::new(|| true),
         };
         let read_model = shopnode_sql::ReadModel::start(directory.path().join("sql"), replica).unwrap();

@@ -1,12 +1,14 @@
 //! A privacy request reaches a person in every role, and nobody else.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use shop::user::account_mails;
-use shopnode_base::terms::STORE;
+use shopnode_base::terms::{READ_TIMEOUT, STORE};
 use shopnode_cluster::services::Core;
 use storage::{Direction, KeyRange, ReadBytes};
 
@@ -148,6 +150,21 @@ async fn no_response_and_no_stored_byte_names_an_erased_person() {
     assert_eq!([&order["email"], &order["lines"][2]["recipient"]["name"]], [ADA, "Alan Turing"]);
     let again = shop.send(ERASE, json!({"email": GRACE})).await.expect(200);
     assert_eq!(again, json!({"customers": 0, "guest_orders": 0, "drafts": 0}));
+}
+
+#[tokio::test]
+async fn an_erasure_waits_for_a_read_model_that_is_behind_but_not_for_its_own_commands() {
+    let shop = Shop::open(harness(), "EUR", &[(1000, 1)]).await;
+    let core = &shop.harness.core;
+    core.read_model_limit.store(core.applied_now(), Ordering::Relaxed);
+    shop.place(json!({"email": GRACE})).await.expect(201);
+    let catch_up = async {
+        tokio::time::sleep(READ_TIMEOUT + Duration::from_millis(200)).await;
+        core.read_model_limit.store(core.applied_now(), Ordering::Relaxed);
+    };
+    let (erased, ()) = tokio::join!(shop.send(ERASE, json!({"email": GRACE})), catch_up);
+    assert_eq!(erased.expect(200)["guest_orders"], 1);
+    assert_eq!(stored_copies(&shop), BTreeSet::new());
 }
 
 #[tokio::test]

@@ -1,5 +1,7 @@
 //! Reads the read model, as fresh as the caller asked.
 
+use std::time::Instant;
+
 use shop::Code;
 use shopnode_base::terms::Consistency;
 use shopnode_sql::schema::Rights;
@@ -23,15 +25,32 @@ impl Call {
     /// # Errors
     /// As [`Call::read`]. `read_model_unavailable` during a rebuild.
     pub async fn snapshot(&self, lane: Lane) -> Result<Snapshot, Problem> {
-        let core = &self.app.core;
         let model = &self.app.read_model;
-        core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
-        let is_local = self.consistency == Consistency::Local;
-        let index = if is_local { self.min_index.unwrap_or(0) } else { core.applied() };
+        let index = self.wanted_index().await?;
         if lane != Lane::Catalog || model.status().catalog_index < Some(index) {
             model.reach(index, self.read_deadline()).await?;
         }
         Ok(model.snapshot(lane, self.read_deadline()).await?)
+    }
+
+    /// Waits until the read model is as fresh as the caller asked, for up to two thirds of the request's time. After a rush
+    /// of orders or a bulk write, that can take longer than a [snapshot](Call::snapshot) waits. Queries of
+    /// [`Call::local`] then wait neither for newer orders nor for this request's own commands.
+    ///
+    /// # Errors
+    /// As [`Call::snapshot`].
+    pub async fn await_read_model(&self) -> Result<(), Problem> {
+        let index = self.wanted_index().await?;
+        let now = Instant::now();
+        let deadline = now + self.deadline.saturating_duration_since(now) * 2 / 3;
+        Ok(self.app.read_model.reach(index, deadline).await?)
+    }
+
+    async fn wanted_index(&self) -> Result<u64, Problem> {
+        let core = &self.app.core;
+        core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
+        let is_local = self.consistency == Consistency::Local;
+        Ok(if is_local { self.min_index.unwrap_or(0) } else { core.applied() })
     }
 
     /// Runs a query on a [snapshot](Call::snapshot), on a blocking thread.
