@@ -18,11 +18,17 @@ pub struct IdSource {
     now: Timestamp,
     seed: [u8; 16],
     count: u32,
+    keeps_order: bool,
 }
 
 impl IdSource {
     pub fn new(now: Timestamp, seed: [u8; 16]) -> Self {
-        Self { now, seed, count: 0 }
+        Self { now, seed, count: 0, keeps_order: false }
+    }
+
+    /// Makes the first 4,096 ids ascend: the counter replaces 12 of their random bits (RFC 9562, section 6.2).
+    pub(crate) fn keep_order(&mut self) {
+        self.keeps_order = true;
     }
 
     /// A UUIDv7: 48 bits of Unix milliseconds, 74 bits drawn from the seed and a per-command counter.
@@ -30,11 +36,14 @@ impl IdSource {
         let mut hash = Sha256::new();
         hash.update(self.seed);
         hash.update(self.count.to_be_bytes());
-        self.count += 1;
         let digest = hash.finalize();
         let mut uuid = [0; 16];
         uuid.copy_from_slice(&digest[..16]);
         uuid[..6].copy_from_slice(&self.now.millis().to_be_bytes()[2..]);
+        if self.keeps_order {
+            uuid[6..8].copy_from_slice(&self.count.to_be_bytes()[2..]);
+        }
+        self.count += 1;
         uuid[6] = 0x70 | (uuid[6] & 0x0f);
         uuid[8] = 0x80 | (uuid[8] & 0x3f);
         uuid

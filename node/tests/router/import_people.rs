@@ -1,6 +1,13 @@
 //! Customers and past orders as real exports have them.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
+use shop::audit::Trail;
+use shop::user::Customers;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::services::Core;
+use storage::{Read, Span};
 
 use super::commerce::{import_of, selling};
 use crate::Harness;
@@ -150,4 +157,25 @@ async fn a_customers_group_is_imported_and_an_empty_cell_keeps_it() {
     import(&harness, "email,customer_group\nada@example.com,", "customers", 2, [0, 0, 1, 0]).await;
     assert_eq!(get(&harness, "customers/ada@example.com").await["terms"]["group"], "key-accounts");
     import(&harness, "email,customer_group\nada@example.com,trade", "customers", 3, [0, 1, 0, 0]).await;
+}
+
+#[tokio::test]
+async fn customers_share_log_entries_from_version_12_and_keep_their_order() {
+    let names = Vec::from_iter((0..30).map(|number| format!("c{number:02}@example.com")));
+    let file = format!("Email\n{}\n", names.join("\n"));
+    for (version, shares) in [(11, false), (12, true)] {
+        let harness = selling().await;
+        harness.core.active_version.store(version, Ordering::Relaxed);
+        let before = harness.core.applied_now();
+        import(&harness, &file, "customers", 1, [30, 0, 0, 0]).await;
+        assert_eq!(harness.core.applied_now() - before < 10, shares);
+
+        let view = harness.core.store().view().in_scope(STORE);
+        let trail = view.scan::<Trail>(Span::all()).map(|row| row.unwrap().1);
+        let entries = Vec::from_iter(trail.filter(|entry| entry.command == "user.create_customer"));
+        assert_eq!((entries.len(), entries[0].commands), (1, 30));
+        let customers = view.scan::<Customers>(Span::all()).map(|row| row.unwrap().1);
+        let emails = Vec::from_iter(customers.map(|it| it.personal.unwrap().into_inner().email));
+        assert!(!shares || emails == names, "{emails:?}");
+    }
 }

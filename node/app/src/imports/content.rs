@@ -1,6 +1,7 @@
 //! Imports everything but products. Such a file is small, so the job keeps it in memory, and does not
 //! continue after a restart.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Seek};
 use std::sync::Arc;
@@ -22,6 +23,7 @@ use tokio::task::spawn_blocking;
 use super::edits::check_plan;
 use super::images::copy_after;
 use super::recorder::Recorder;
+use super::steps::write_steps;
 use super::store_failed;
 use super::summary::{Source, Summary};
 use crate::jobs::{JobResult, RunningJob};
@@ -140,14 +142,15 @@ async fn import(
         let Plan { steps, unchanged, has_foreign_images: has_more, reduced, mut notes } = plan;
         has_foreign_images |= has_more;
         summary.effects.add_reduced_collections(reduced);
-        if query.dry_run {
+        let mut rejected = if query.dry_run {
             let commands = steps.iter().map(|step| step.command.clone()).collect();
             recorder.preview(commands).await?;
-        }
-        for Step { command, row, created, updated } in steps {
-            if !query.dry_run
-                && let Err(rejection) = recorder.write(command).await?
-            {
+            BTreeMap::new()
+        } else {
+            write_steps(job, &recorder, &steps).await?
+        };
+        for (position, Step { row, created, updated, .. }) in steps.into_iter().enumerate() {
+            if let Some(rejection) = rejected.remove(&position) {
                 notes.fail(row, "", rejection.detail);
                 continue;
             }

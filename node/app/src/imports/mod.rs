@@ -19,6 +19,7 @@ mod recorder;
 mod repeated;
 mod run;
 mod source;
+mod steps;
 pub(crate) mod stock_scope;
 mod summary;
 mod undo;

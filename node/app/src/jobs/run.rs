@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use sha2::{Digest, Sha256};
 use shop::broker::Outcome;
+use shop::command::Dedupe;
 use shop::ids::{JobId, RequestId};
 use shop::job::{FinishJob, JobError, JobStatus, Progress, ReportJob};
 use shop::{Actor, Code, Command, Detail, Rejection};
@@ -124,12 +126,32 @@ impl RunningJob {
         &self,
         command: impl Into<Command>,
     ) -> Result<Result<shop::Outcome, Rejection>, Problem> {
-        let command = command.into();
+        self.submit_with(Dedupe::Idempotent, command.into()).await
+    }
+
+    /// As [`RunningJob::submit`], for a command that the shop would reject the second time. A retry gets the first outcome.
+    ///
+    /// # Errors
+    /// As [`RunningJob::submit`].
+    pub async fn submit_once(&self, command: Command) -> Result<Result<shop::Outcome, Rejection>, Problem> {
+        let scope = Sha256::digest(self.app.fresh_request()?.0).into();
+        self.submit_with(Dedupe::Key { scope, fingerprint: [0; 32] }, command).await
+    }
+
+    async fn submit_with(
+        &self,
+        dedupe: Dedupe,
+        command: Command,
+    ) -> Result<Result<shop::Outcome, Rejection>, Problem> {
         let mut tries = 0;
         loop {
             tries += 1;
             let deadline = Instant::now() + SUBMIT_WITHIN;
-            match self.app.submit_as(self.actor, self.request, command.clone(), deadline).await {
+            match self
+                .app
+                .submit_with(self.actor, self.request, dedupe.clone(), command.clone(), deadline)
+                .await
+            {
                 Ok(reply) => return Ok(reply.result),
                 Err(problem) if problem.code() == Code::CommandTooLarge => {
                     return Ok(Err(Rejection::new(

@@ -13,7 +13,7 @@ use shop::payment::gift_card::GiftCard;
 use shop::pricing::promotion::uses::Counter;
 use shop::subscriber::{self, EmailKey, Subscriber};
 use shop::user::{AccountMails, SignInCodes, SignInCodesByAddress};
-use shop::{Command, Envelope, Timestamp, audit, invoice, staff};
+use shop::{Command, Envelope, Timestamp, audit, import, invoice, staff};
 use shopnode_backup::Passphrase;
 use shopnode_backup::archive::{Plan, Point, Restored, Until, Witness};
 use shopnode_backup::error::BackupError;
@@ -248,6 +248,8 @@ impl Later {
         } else if let Command::Audit(audit::Command::UndoChange(undo)) = command {
             // Undoing a grant takes it away.
             undo.commands.iter().for_each(|inner| self.keep(inner, at));
+        } else if let Command::Import(import::Command::ImportPeople(people)) = command {
+            people.commands.iter().for_each(|inner| self.keep(inner, at));
         } else if let Command::Subscriber(subscriber::Command::ImportSubscriber(import)) = command {
             self.imported_addresses.insert(EmailKey::of(import.email.reveal()).address);
         } else if command.properties().restore == AfterRestore::Repeat {

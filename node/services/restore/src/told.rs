@@ -4,8 +4,8 @@ use shop::broker::{CommitKafkaOffsets, KafkaGroups};
 use shop::command::AfterRestore;
 use shop::order::{self, Order, Orders};
 use shop::{
-    Command, Envelope, Event, Money, Timestamp, audit, email, guard, invoice, payment, pricing, returns, sms,
-    staff, user, webhook,
+    Actor, Command, Envelope, Event, Money, Timestamp, audit, email, guard, import, invoice, payment,
+    pricing, returns, sms, staff, user, webhook,
 };
 use storage::{Fault, Read, Span, View};
 
@@ -15,8 +15,15 @@ use super::later::Later;
 use super::report::{Section, in_words};
 
 impl Later {
-    pub fn note_command(&mut self, Envelope { command, actor, .. }: &Envelope) {
+    pub fn note_command(&mut self, envelope: &Envelope) {
+        self.note_command_of(envelope.actor, &envelope.command);
+    }
+
+    fn note_command_of(&mut self, actor: Actor, command: &Command) {
         match command {
+            Command::Import(import::Command::ImportPeople(people)) => {
+                people.commands.iter().for_each(|inner| self.note_command_of(actor, inner))
+            }
             Command::Webhook(webhook::Command::ReportDeliveries(round)) => self.report.count(
                 Section::Systems,
                 format!("deliveries to {}", round.id),
@@ -25,7 +32,7 @@ impl Later {
             Command::Pricing(pricing::Command::ReportTaxCall(call)) if call.result.is_ok() => {
                 self.report.count(Section::Systems, format!("tax transactions for {}", call.order), 1)
             }
-            _ if audit::is_recorded(*actor, command)
+            _ if audit::is_recorded(actor, command)
                 && command.properties().restore != AfterRestore::Repeat =>
             {
                 self.report.count(Section::Changes, command.properties().summary, 1)

@@ -75,7 +75,7 @@ pub(crate) fn record(
         }
     }
     entry.until = now;
-    entry.commands = entry.commands.saturating_add(1);
+    entry.commands = entry.commands.saturating_add(counts_as(&envelope.command));
     entry.records = entry.records.saturating_add(u32::try_from(found.len()).unwrap_or(u32::MAX));
 
     let node = told.and_then(|told| told.node);
@@ -115,7 +115,18 @@ pub(super) fn told_as(command: &Command) -> &'static str {
         Command::Payment(payment::Command::GiveBackWithinLimit(limited)) => limited.change.name(),
         Command::Import(import::Command::CreateImport(_)) => "broker.create_job",
         Command::Import(import::Command::Step(step)) => step.command.name(),
+        Command::Import(import::Command::ImportPeople(people)) => {
+            people.commands.first().unwrap_or(command).name()
+        }
         command => command.name(),
+    }
+}
+
+/// Returns how many commands an entry counts for this one.
+fn counts_as(command: &Command) -> u32 {
+    match command {
+        Command::Import(import::Command::ImportPeople(people)) => people.commands.len() as u32,
+        _ => 1,
     }
 }
 

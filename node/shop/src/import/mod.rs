@@ -2,7 +2,8 @@
 //! undo restores.
 //!
 //! The node reads the file and decides what to write. It wraps each write in a [`Step`], which stores the records as they were
-//! before and after in the same transaction. So no write of an import is without its previous value.
+//! before and after in the same transaction. So no write of an import is without its previous value. The exception is
+//! personal data: see [`ImportPeople`].
 
 mod commands;
 mod model;

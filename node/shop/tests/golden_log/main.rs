@@ -57,6 +57,7 @@ mod passkeys;
 mod past_orders;
 mod payment_corrections;
 mod payments;
+mod people_imports;
 mod phone_customers;
 mod pickup_points;
 mod places;
@@ -187,6 +188,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_services", services::play),
     ("from7_receivables", receivables::play),
     ("from7_subscriber_imports", subscriber_imports::play),
+    ("from7_people_imports", people_imports::play),
     ("from7_payment_corrections", payment_corrections::play),
     ("from7_languages", languages::play),
     ("from7_labels", labels::play),

@@ -258,9 +258,22 @@ impl App {
         command: impl Into<Command>,
         deadline: Instant,
     ) -> Result<Reply, Problem> {
+        self.submit_with(actor, request, Dedupe::Idempotent, command.into(), deadline).await
+    }
+
+    /// As [`App::submit_as`], for a command whose repetition the shop must recognise.
+    ///
+    /// # Errors
+    /// As [`App::submit_as`].
+    pub async fn submit_with(
+        &self,
+        actor: Actor,
+        request: RequestId,
+        dedupe: Dedupe,
+        command: Command,
+        deadline: Instant,
+    ) -> Result<Reply, Problem> {
         let trace = current_trace();
-        let dedupe = Dedupe::Idempotent;
-        let command = command.into();
         let tracestate = tracestate_for_command(trace.as_ref());
         let envelope = Envelope {
             store: STORE.0,

@@ -3,6 +3,7 @@
 mod add_items;
 mod create;
 mod erase_preview;
+mod people;
 mod step;
 mod trim;
 mod undo_step;
@@ -15,7 +16,10 @@ crate::commands! {
     "undo" => undo_step::UndoStep { adds_data: true, audited: true, restore: Compare, since: 9, summary: "undid part of an import" },
     "trim" => trim::TrimImports { adds_data: false, audited: false, restore: Discard, since: 9 },
     "erase_preview" => erase_preview::ErasePreview { adds_data: false, audited: false, restore: Repeat, erases: true, since: 10, summary: "erased an import's preview" },
+    "people" => people::ImportPeople { adds_data: true, audited: true, restore: Compare, since: 12, summary: "imported customers or subscribers" },
 }
+
+pub use people::MAX_PEOPLE;
 
 use crate::ids::JobId;
 use crate::import::{Import, queries};
