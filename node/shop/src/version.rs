@@ -226,6 +226,10 @@ pub const KEPT_DELETIONS_SINCE: u32 = 12;
 pub const RELEASED_FILES_SINCE: u32 = 12;
 /// Nodes commit their counts of [traffic](crate::traffic).
 pub const TRAFFIC_SINCE: u32 = 12;
+/// A shop can have 200 open locations, instead of 50 in all.
+pub const MORE_LOCATIONS_SINCE: u32 = 12;
+/// Menus can have a third level.
+pub const THIRD_MENU_LEVEL_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 /// A shipment and a label carry their [safeguards](crate::order::Safeguards), and apply checks them.

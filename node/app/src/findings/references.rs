@@ -44,8 +44,7 @@ pub(super) fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, 
         }
     }
     let settings = storefront(view)?.settings;
-    let items = settings.menus.main.iter().chain(&settings.menus.footer);
-    let menus = items.flat_map(|item| item.url.iter().chain(item.links.iter().map(|link| &link.url)));
+    let menus = settings.menus.entries().into_iter().filter_map(|(_, url)| url);
     let home = settings.home.iter().filter_map(|section| section.link.as_ref()).map(|link| &link.url);
     for url in menus.chain(home) {
         if leads_nowhere(view, url)? {

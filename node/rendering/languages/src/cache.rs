@@ -7,8 +7,8 @@ use shop::storefront::FileHash;
 
 use crate::{Language, Texts};
 
-/// Ten languages on pages and on invoices, and those of the console.
-const KEPT: usize = 24;
+/// Twenty languages on pages and on invoices, and those of the console.
+const KEPT: usize = 44;
 
 /// The one that was used last is last.
 static TEXTS: Mutex<Vec<(Key, Arc<Texts>)>> = Mutex::new(Vec::new());

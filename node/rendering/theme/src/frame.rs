@@ -9,7 +9,7 @@ use shop::ids::OrderId;
 use shop::settings::{Hidden, Settings};
 use shop::storefront::{
     Access, ArticlesByTime, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages,
-    StorefrontSettings, WithdrawalFunction, edited_texts,
+    StorefrontSettings, SubmenuItem, WithdrawalFunction, edited_texts,
 };
 use shop::subscriber::Forms;
 use shop::{Currency, Timestamp};
@@ -120,6 +120,13 @@ pub struct MenuLink {
     pub title: String,
     pub url: Option<String>,
     pub links: Vec<MenuLink>,
+}
+
+impl MenuLink {
+    /// Returns the first link with this URL, on this level or below it.
+    fn find(&self, url: &Option<String>) -> Option<&MenuLink> {
+        if self.url == *url { Some(self) } else { self.links.iter().find_map(|link| link.find(url)) }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -382,9 +389,7 @@ impl Frame {
     /// A blog has the title of the menus' first link to it, or else its slug in words.
     pub fn blog_link(&self, blog: &Slug) -> MenuLink {
         let url = Some(self.path("blogs", blog));
-        let mut links =
-            self.menu.iter().chain(&self.footer).flat_map(|link| [link].into_iter().chain(&link.links));
-        let title = match links.find(|link| link.url == url) {
+        let title = match self.menu.iter().chain(&self.footer).find_map(|link| link.find(&url)) {
             Some(link) => link.title.clone(),
             None => self.translate(&blog_title(blog)),
         };
@@ -397,10 +402,12 @@ impl Frame {
             url: url.map(|url| self.link(url)),
             links,
         };
-        let item = |item: &MenuItem| {
-            let links = item.links.iter().map(|inner| link(&inner.title, Some(&inner.url), Vec::new()));
-            link(&item.title, item.url.as_deref(), links.collect())
+        let inner = |inner: &SubmenuItem| {
+            let links = inner.links.iter().map(|last| link(&last.title, Some(&last.url), Vec::new()));
+            link(&inner.title, Some(&inner.url), links.collect())
         };
+        let item =
+            |item: &MenuItem| link(&item.title, item.url.as_deref(), item.links.iter().map(inner).collect());
         items.iter().map(item).collect()
     }
 

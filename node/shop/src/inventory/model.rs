@@ -6,12 +6,13 @@ use storage::since::is_omitted;
 
 use crate::catalog::Sku;
 use crate::ids::LocationId;
-use crate::table;
 use crate::time::Timestamp;
 use crate::user::Address;
+use crate::{Code, Rejection, detail, table};
 
-/// The maximum number of locations of a shop. An order may read the stock of each.
-pub const MAX_LOCATIONS: usize = 50;
+/// The maximum number of locations of a shop, including closed ones. An order may read the stock of each.
+pub const MAX_LOCATIONS: usize = 500;
+const MAX_OPEN_LOCATIONS: usize = 200;
 /// The maximum number of units in one row: sums over all locations stay far inside an `i64`.
 pub const MAX_UNITS: i64 = 1_000_000_000;
 /// The available units at or below which a row counts as low, unless staff set another number.
@@ -43,6 +44,19 @@ impl LocationBook {
 
     pub fn get(&self, id: LocationId) -> Option<&Location> {
         self.locations.iter().find(|location| location.id == id)
+    }
+
+    /// Rejects a book with too many open locations.
+    pub(super) fn check_open(&self) -> Result<(), Rejection> {
+        let open = self.locations.iter().filter(|location| !location.details.is_closed);
+        if open.count() > MAX_OPEN_LOCATIONS {
+            let detail = detail!(
+                "a shop can have at most {most} open locations: close one first",
+                most = MAX_OPEN_LOCATIONS
+            );
+            return Err(Rejection::new(Code::LimitReached, detail));
+        }
+        Ok(())
     }
 }
 

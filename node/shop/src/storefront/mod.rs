@@ -35,8 +35,8 @@ pub use redirect::{Redirects, Target, redirect, redirects};
 pub use service::{Purpose, Service, ServiceKind, Services, ServicesTable, services};
 pub use settings::{
     Access, Font, GuaranteeNotice, Identity, ImageFit, ImageRatio, Link, MenuItem, Menus, Section,
-    SectionKind, Storefront, StorefrontSettings, StorefrontTable, WithdrawalFunction, names_catalogue,
-    storefront,
+    SectionKind, Storefront, StorefrontSettings, StorefrontTable, SubmenuItem, WithdrawalFunction,
+    names_catalogue, storefront,
 };
 pub use theme::{
     FileHash, LiveTheme, LiveThemeTable, Theme, ThemeFile, ThemeFiles, Themes, live_theme, theme, themes,

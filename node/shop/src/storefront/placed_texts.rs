@@ -35,11 +35,8 @@ pub(super) fn settings_texts(
         found.extend(text.map(|text| PlacedText { field, position: (0, 0), text }));
     };
     add("description".to_owned(), storefront.identity.description.clone());
-    for item in storefront.menus.main.iter().chain(&storefront.menus.footer) {
-        add(format!("menu {}", item.url.as_deref().unwrap_or_default()), Some(item.title.clone()));
-        for link in &item.links {
-            add(format!("menu {}", link.url), Some(link.title.clone()));
-        }
+    for (title, url) in storefront.menus.entries() {
+        add(format!("menu {}", url.map_or("", String::as_str)), Some(title.clone()));
     }
     let settings = settings(read)?;
     for method in settings.offline_methods.iter() {

@@ -223,16 +223,45 @@ pub struct MenuItem {
     #[serde(default)]
     pub url: Option<String>,
     #[serde(default)]
+    pub links: Vec<SubmenuItem>,
+}
+
+/// A link on the second level of a menu.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SubmenuItem {
+    pub title: String,
+    /// A path of the storefront without the language, or an `https:`, `mailto:` or `tel:` URL.
+    #[schema(example = "/collections/tea")]
+    pub url: String,
+    /// The links on the third level. Omitted if there are none.
+    #[serde(default, with = "storage::Since::<12>", skip_serializing_if = "storage::since::is_omitted")]
     pub links: Vec<Link>,
 }
 
 impl Menus {
+    /// Returns the title and the URL of each entry on any level, from the top of the main menu to the end of the footer.
+    pub fn entries(&self) -> Vec<(&String, Option<&String>)> {
+        let mut entries = Vec::new();
+        for item in self.main.iter().chain(&self.footer) {
+            entries.push((&item.title, item.url.as_ref()));
+            for inner in &item.links {
+                entries.push((&inner.title, Some(&inner.url)));
+                entries.extend(inner.links.iter().map(|link| (&link.title, Some(&link.url))));
+            }
+        }
+        entries
+    }
+
     /// Removes the links to products and collections.
     #[must_use]
     pub fn without_catalogue(mut self) -> Self {
         for menu in [&mut self.main, &mut self.footer] {
             menu.retain_mut(|item| {
-                item.links.retain(|link| !names_catalogue(&link.url));
+                item.links.retain_mut(|inner| {
+                    inner.links.retain(|link| !names_catalogue(&link.url));
+                    !names_catalogue(&inner.url)
+                });
                 !item.url.as_deref().map_or(item.links.is_empty(), names_catalogue)
             });
         }

@@ -6,7 +6,7 @@ use shop::ids::ProductId;
 use shop::storefront::{
     Access, Event, Font, Identity, ImageFit, ImageRatio, Link, LiveTheme, MenuItem, Menus, Outcome,
     OwnLanguage, OwnLanguages, OwnTexts, Page, PageContent, Section, SectionKind, Storefront,
-    StorefrontSettings, Target, Theme, ThemeFile,
+    StorefrontSettings, SubmenuItem, Target, Theme, ThemeFile,
 };
 use shop::user::Address;
 use shop::{Currency, Money, Timestamp};
@@ -30,7 +30,8 @@ fn translations() -> std::collections::BTreeMap<String, Translation> {
 
 fn settings() -> StorefrontSettings {
     let link = || Link { title: "Tea".into(), url: "/collections/tea".into() };
-    let item = |title: &str| MenuItem { title: title.into(), url: some("/"), links: vec![link()] };
+    let inner = || SubmenuItem { title: link().title, url: link().url, links: Vec::new() };
+    let item = |title: &str| MenuItem { title: title.into(), url: some("/"), links: vec![inner()] };
     let address = Address { name: "Tea Ltd".into(), country: "DE".into(), ..Address::default() };
     StorefrontSettings {
         access: Access::Open,

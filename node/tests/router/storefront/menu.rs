@@ -105,3 +105,18 @@ async fn the_console_names_a_link_that_leads_nowhere() {
     let page = shop.harness.admin("GET /console/menus", &[], "").await.text;
     assert!(page.contains("gone does not exist") && !page.contains("goods does not exist"), "{page}");
 }
+
+#[tokio::test]
+async fn the_storefront_and_the_console_show_a_third_level() {
+    let shop = Shop::open().await;
+    let tea =
+        json!({"title": "Tea", "url": "/search", "links": [{"title": "Green", "url": "/collections/goods"}]});
+    let menu = json!([{"title": "Shop", "links": [tea]}]);
+    shop.admin("PATCH /admin/v1/storefront", json!({"menus": {"main": menu, "footer": menu}})).await;
+    let page = shop.browser().page("/").await;
+    let nested = ["Tea</a><ul><li><a href=\"/collections/goods\">Green</a></li></ul></li>"];
+    has(between(&page, "id=\"menu\"", "</nav>"), &nested);
+    has(between(&page, "<footer", "</footer>"), &nested);
+    let form = shop.harness.admin("GET /console/menus", &[], "").await.text;
+    has(&form, &["value=\"Green\"", "Add a link below Tea"]);
+}

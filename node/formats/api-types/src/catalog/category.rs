@@ -15,7 +15,7 @@ use crate::{Checks, from_body, item, member, merge_patch};
 
 /// The most products that can be picked by hand for a category.
 pub const MAX_PICKED_PRODUCTS: usize = 1_000;
-const MAX_CONDITIONS: usize = 20;
+const MAX_CONDITIONS: usize = 60;
 
 /// The body of `POST /admin/v1/categories`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -8,7 +8,8 @@ use shop::catalog::image_in;
 use shop::input::refused;
 use shop::rejection::Rejection;
 use shop::storefront::{
-    Identity, Link, MenuItem, Section, SectionKind, Storefront, StorefrontSettings, UpdateStorefront,
+    Identity, Link, MenuItem, Section, SectionKind, Storefront, StorefrontSettings, SubmenuItem,
+    UpdateStorefront,
 };
 
 use super::link::read_url;
@@ -17,6 +18,9 @@ use crate::user::{read_address, read_email, read_phone};
 use crate::{Checks, from_value, item, member, merge_patch};
 
 pub(crate) const SCHEMES: [&str; 3] = ["https://", "mailto:", "tel:"];
+const MAX_LANGUAGES: usize = 20;
+/// The most links directly below one entry of a menu.
+const MAX_LINKS: usize = 30;
 const PASSWORD_CHARS: RangeInclusive<usize> = 8..=128;
 pub(crate) const MAX_TEXT_BYTES: usize = 2_000;
 
@@ -70,7 +74,7 @@ pub fn storefront_images(settings: &StorefrontSettings) -> Vec<(String, &str)> {
 }
 
 fn read_settings(checks: &mut Checks, settings: &mut StorefrontSettings) {
-    read_list(checks, "/languages", &mut settings.languages, 10, read_language);
+    read_list(checks, "/languages", &mut settings.languages, MAX_LANGUAGES, read_language);
     read_list(checks, "/currencies", &mut settings.currencies, 20, |_, _, _| {});
     read_identity(checks, &mut settings.identity);
     read_line(checks, "/announcement", &mut settings.announcement, 200);
@@ -163,7 +167,13 @@ fn read_menu_item(checks: &mut Checks, pointer: &str, entry: &mut MenuItem) {
         None if entry.links.is_empty() => checks.fail(pointer, "specify `url`, `links` or both"),
         None => {}
     }
-    read_list(checks, &member(pointer, "links"), &mut entry.links, 30, read_link);
+    read_list(checks, &member(pointer, "links"), &mut entry.links, MAX_LINKS, read_submenu_item);
+}
+
+fn read_submenu_item(checks: &mut Checks, pointer: &str, entry: &mut SubmenuItem) {
+    read_title(checks, pointer, &mut entry.title);
+    entry.url = read_url(checks, &member(pointer, "url"), &entry.url, &SCHEMES);
+    read_list(checks, &member(pointer, "links"), &mut entry.links, MAX_LINKS, read_link);
 }
 
 fn read_link(checks: &mut Checks, pointer: &str, link: &mut Link) {

@@ -188,3 +188,10 @@ fn a_redirect_is_found_behind_thousands_of_others() {
     let query = RedirectsQuery { q: Some("old-20000".to_owned()), ..RedirectsQuery::default() };
     assert_eq!(query.redirects(&harness.view()).unwrap().data.len(), 1);
 }
+
+#[test]
+fn a_shop_has_up_to_20_languages() {
+    let tags = Vec::from_iter("en de fr it es pt nl sv da fi pl cs sk hu ro bg el et lv lt sl".split(' '));
+    assert!(patched(json!({"languages": tags[..20]})).is_ok());
+    assert_eq!(pointers(patched(json!({"languages": tags})).unwrap_err()), ["/languages"]);
+}

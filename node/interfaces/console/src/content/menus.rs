@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::response::Response;
 use serde_json::{Value, json};
 use shop::catalog::Slug;
-use shop::storefront::{Link, MenuItem, Menus, StorefrontSettings};
+use shop::storefront::{MenuItem, Menus, StorefrontSettings, SubmenuItem};
 use shop::user::Scope;
 use shopnode_api_types::storefront::{ContentQuery, redirect_key};
 use shopnode_api_types::{Limit, from_value};
@@ -61,8 +61,8 @@ fn item(shown: &MenuLink) -> MenuItem {
     MenuItem { title: shown.title.clone(), url: shown.url.clone(), links }
 }
 
-fn link(title: &str, url: Option<&str>) -> Option<Link> {
-    Some(Link { title: title.to_owned(), url: url?.to_owned() })
+fn link(title: &str, url: Option<&str>) -> Option<SubmenuItem> {
+    Some(SubmenuItem { title: title.to_owned(), url: url?.to_owned(), links: Vec::new() })
 }
 
 /// Returns the collections, pages and blogs that the field of a link suggests.
@@ -123,8 +123,7 @@ fn add_translations(
 }
 
 fn titles(menus: &Menus) -> impl Iterator<Item = &String> {
-    let items = menus.main.iter().chain(&menus.footer);
-    items.flat_map(|item| [&item.title].into_iter().chain(item.links.iter().map(|link| &link.title)))
+    menus.entries().into_iter().map(|(title, _)| title)
 }
 
 /// Returns the blogs that neither of the merchant's menus links to.
@@ -151,6 +150,5 @@ fn broken_links(page: &Page, menus: &Menus) -> Result<BTreeSet<String>, Problem>
 }
 
 fn urls(menus: &Menus) -> impl Iterator<Item = &str> {
-    let items = menus.main.iter().chain(&menus.footer);
-    items.flat_map(|item| item.url.iter().chain(item.links.iter().map(|link| &link.url))).map(String::as_str)
+    menus.entries().into_iter().filter_map(|(_, url)| url).map(String::as_str)
 }

@@ -50,10 +50,7 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
         Some("pages") => ("pages", text),
         _ => ("shop", text),
     }));
-    for item in settings.menus.main.iter().chain(&settings.menus.footer) {
-        all.push(("menus", &item.title));
-        all.extend(item.links.iter().map(|link| ("menus", &link.title)));
-    }
+    all.extend(settings.menus.entries().into_iter().map(|(title, _)| ("menus", title)));
     let shipping =
         rules.shipping.iter().flat_map(|table| &table.methods).filter_map(|method| method.title.as_ref());
     let connections = page.call.app.connected();

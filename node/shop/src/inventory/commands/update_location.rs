@@ -42,6 +42,7 @@ impl Execute for UpdateLocation {
         location.name.clone_from(&self.name);
         location.details = LocationDetails { revision: revision + 1, ..details };
         let location = location.clone();
+        book.check_open()?;
         ctx.tx.put::<Locations>(&(), &book)?;
         ctx.emit(Event::Inventory(inventory::Event::LocationUpdated { location_id: self.id }));
         Ok(Outcome::Inventory(inventory::Outcome::LocationUpdated(location)))

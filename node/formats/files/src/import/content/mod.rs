@@ -173,7 +173,7 @@ impl ContentFile {
                 }
                 ContentKind::Pages => pages::plan(self, view, item, &mut plan)?,
                 ContentKind::Collections => collections::plan(self, view, shop, item, &mut plan)?,
-                ContentKind::Menus => menus::plan(self, view, item, &mut plan)?,
+                ContentKind::Menus => menus::plan(self, view, shop, item, &mut plan)?,
             }
         }
         Ok(plan)

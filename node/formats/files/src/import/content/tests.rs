@@ -107,7 +107,7 @@ fn collections_have_rules_or_products() {
 }
 
 #[test]
-fn menus_have_two_levels() {
+fn menus_have_two_levels_below_version_12() {
     let mut shop = shop();
     let file = "Handle,Menu Item: Title,Menu Item: Resource Type,Menu Item: Resource Handle,Menu Item: URL,Menu Item: Parent Title\n\
                 main-menu,Shop,HTTP,,#,\nmain-menu,Tea,COLLECTION,tea,,Shop\nmain-menu,Green,COLLECTION,green,,Tea\n\
@@ -118,4 +118,18 @@ fn menus_have_two_levels() {
         "footer": [{"title": "About", "url": "/pages/about", "links": []}],
     });
     assert_eq!(json!(storefront(&shop.view()).unwrap().settings.menus), expected);
+}
+
+#[test]
+fn menus_have_three_levels() {
+    let mut shop = shop();
+    shop.active_version = 12;
+    let file = "Handle,Menu Item: Title,Menu Item: URL,Menu Item: Parent Title\n\
+                main-menu,Shop,#,\nmain-menu,Green,/green,Tea\nmain-menu,Tea,/tea,Shop\nmain-menu,Sencha,/sencha,Green\n";
+    assert_eq!(
+        import(&mut shop, ContentKind::Menus, file),
+        (1, vec!["5 Menu Item: Parent Title".to_owned()])
+    );
+    let expected = json!([{"title": "Tea", "url": "/tea", "links": [{"title": "Green", "url": "/green"}]}]);
+    assert_eq!(json!(storefront(&shop.view()).unwrap().settings.menus.main[0].links), expected);
 }
