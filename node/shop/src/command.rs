@@ -1,6 +1,8 @@
 //! The entries of the log: an envelope with one command. All of it is a format on disk: append-only,
 //! positional.
 
+mod compression;
+
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
@@ -10,6 +12,7 @@ use crate::actor::Actor;
 use crate::authority::Authority;
 use crate::ids::RequestId;
 use crate::precondition::Precondition;
+use crate::version::COMPRESSED_COMMANDS_SINCE;
 use crate::{Ctx, Halt, Outcome};
 
 /// How the shop recognises a repeated command.
@@ -76,8 +79,9 @@ pub struct Envelope {
 
 /// The newest version byte before an encoded envelope. Version 2 puts the address before the fields of version 1, and
 /// version 3 an optional address and the `tracestate`. Version 4 has both as options, and the precondition. Version 5 has the
-/// authority, and then all three as options. An envelope has the lowest version that holds it.
-pub const ENVELOPE_VERSION: u8 = 5;
+/// authority, and then all three as options. Version 6 is one of the others, compressed. An envelope has the lowest
+/// version that holds it.
+pub const ENVELOPE_VERSION: u8 = 6;
 
 impl Envelope {
     pub fn encode(&self) -> Result<Vec<u8>, Fault> {
@@ -96,10 +100,29 @@ impl Envelope {
         Ok(bytes)
     }
 
+    /// As [`Envelope::encode`], but compressed if it has more than `most_bytes`. The result may still be larger than that.
+    ///
+    /// Records can be four times as large as log entries, and many commands carry a whole record. Larger entries would keep
+    /// orders waiting on a slow link.
+    pub fn encode_for_log(&self, most_bytes: usize, active_version: u32) -> Result<Vec<u8>, Fault> {
+        let bytes = self.encode()?;
+        if bytes.len() <= most_bytes || active_version < COMPRESSED_COMMANDS_SINCE {
+            return Ok(bytes);
+        }
+        compression::compress(&bytes)
+    }
+
     /// Decodes any envelope version up to this one. A newer version or an unknown command is a fault: this
     /// node is too old for the log. Damage does not get here, because the log guards its bytes with
     /// checksums.
     pub fn decode(bytes: &[u8]) -> Result<Self, Fault> {
+        match bytes.split_first() {
+            Some((&compression::VERSION, body)) => Self::decode_plain(&compression::decompress(body)?),
+            _ => Self::decode_plain(bytes),
+        }
+    }
+
+    fn decode_plain(bytes: &[u8]) -> Result<Self, Fault> {
         let (authority, address, tracestate, precondition, body) = match bytes.split_first() {
             Some((1, body)) => (None, None, None, None, body),
             Some((2, body)) => {

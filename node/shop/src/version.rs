@@ -228,6 +228,8 @@ pub const RELEASED_FILES_SINCE: u32 = 12;
 pub const TRAFFIC_SINCE: u32 = 12;
 /// A shop can have 200 open locations, instead of 50 in all.
 pub const MORE_LOCATIONS_SINCE: u32 = 12;
+/// A command that is too large for a log entry is compressed.
+pub const COMPRESSED_COMMANDS_SINCE: u32 = 12;
 /// Menus can have a third level.
 pub const THIRD_MENU_LEVEL_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.

@@ -1,6 +1,7 @@
 //! The shop through its HTTP API: who may see and change which object, and the answers to each caller.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 
 use aws_lc_rs::hmac;
 use serde_json::{Value, json};
@@ -388,10 +389,11 @@ pub(super) async fn end_of(harness: &Harness, job: &str) -> Value {
     panic!("the import does not end");
 }
 
-/// Each field is within its limit, but together they are too large for one command.
+/// Each field is within its limit, but together they are too large for one command that is not compressed.
 #[tokio::test]
 async fn a_product_too_large_for_one_command_does_not_keep_the_others_out() {
     let harness = selling().await;
+    harness.core.active_version.store(11, Ordering::Relaxed);
     let mut csv = String::from(
         "Handle,Title,Body (HTML),Option1 Name,Option1 Value,Option2 Name,Option2 Value,Option3 Name,Option3 Value,Variant SKU,Variant Price\n",
     );
@@ -628,4 +630,32 @@ async fn a_customer_s_export_has_all_orders_page_by_page_and_is_for_staff() {
         page["orders"]["next_cursor"].as_str().unwrap()
     );
     assert_eq!(harness.admin(&stolen, &[], "").await.verdict(), (400, "invalid_parameter".into()));
+}
+
+#[tokio::test]
+async fn a_product_larger_than_a_log_entry_is_created_and_archived() {
+    let harness = selling().await;
+    let variant = |number: u32| {
+        let options = ["a", "b", "c"].map(|letter| format!("{number} {}", letter.repeat(240)));
+        json!({"sku": format!("L-{number}"), "options": options, "prices": [{"amount": 999, "currency": "EUR"}]})
+    };
+    let variants = Vec::from_iter((0..400).map(variant));
+    let product = json!({"title": "Large", "options": ["a", "b", "c"], "variants": variants});
+    let created = harness.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+    let line = format!("PATCH /admin/v1/products/{}", created["id"].as_str().unwrap());
+    harness.admin(&line, &["if-match: *"], r#"{"title": "Old", "status": "archived"}"#).await.expect(200);
+}
+
+#[tokio::test]
+async fn a_shipping_table_larger_than_a_log_entry_is_stored() {
+    let harness = selling().await;
+    let method = |number: u32| {
+        let zone = Vec::from_iter((0..2_000).map(|code| format!("DE/{}", 10_000 + number * 2_000 + code)));
+        json!({"name": format!("m{number}"), "zone": zone, "price": {"amount": 490, "currency": "EUR"}})
+    };
+    let table = json!({"methods": Vec::from_iter((0..16).map(method))});
+    let before = harness.core.log_bytes.load(Ordering::Relaxed);
+    let stored = harness.admin("PUT /admin/v1/shipping", &[], &table.to_string()).await;
+    assert!(stored.status.is_success(), "{}", stored.status);
+    assert!(harness.core.log_bytes.load(Ordering::Relaxed) - before > 256 << 10);
 }

@@ -150,7 +150,8 @@ impl Core for Direct {
             if let Some(error) = self.refuse.lock().unwrap().clone() {
                 return Err(error);
             }
-            if envelope.encode().unwrap().len() > raft::MAX_COMMAND_BYTES {
+            let payload = envelope.encode_for_log(raft::MAX_COMMAND_BYTES, self.active_version());
+            if !payload.is_ok_and(|payload| payload.len() <= raft::MAX_COMMAND_BYTES) {
                 return Err(Unavailable::TooLarge { bytes: 0, limit: 0 });
             }
             Ok(self.apply(&envelope))

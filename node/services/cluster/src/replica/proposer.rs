@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use raft::Host;
+use raft::{Host, MAX_COMMAND_BYTES};
 use shop::command::{Dedupe, Envelope};
 use shop::ids::RequestId;
 use shop::{Actor, Command, Reply};
@@ -146,7 +146,8 @@ impl Proposer {
         if let Some(reply) = version::refusal(&self.host, envelope, deadline.into()).await {
             return Ok(reply);
         }
-        let payload = envelope.encode().map_err(|fault| match fault {
+        let payload = envelope.encode_for_log(MAX_COMMAND_BYTES, self.host.active_version());
+        let payload = payload.map_err(|fault| match fault {
             Fault::TooLarge { found, limit, .. } => {
                 Unavailable::TooLarge { bytes: found as u64, limit: limit as u64 }
             }

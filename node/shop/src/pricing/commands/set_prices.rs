@@ -10,9 +10,12 @@ use crate::ctx::Ctx;
 use crate::outcome::Outcome;
 use crate::pricing::{PriceRule, check_areas};
 use crate::rejection::{Halt, Rejection};
+use crate::version::COMPRESSED_COMMANDS_SINCE;
 
-/// A product that is changed travels whole, in a command of at most 256 KiB.
+/// A product that is changed travels whole, in a log entry of at most 256 KiB.
 const MAX_PRODUCT_BYTES: usize = 240 * 1024;
+/// Price rules compress to much less than half. An import stores a product twice, in one record of at most 1 MiB.
+const MAX_COMPRESSED_PRODUCT_BYTES: usize = 440 * 1024;
 
 /// Replaces the price rules of variants: of all that are named, or of none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,10 +71,10 @@ impl Execute for SetPrices {
                 .into());
             }
         }
+        let is_compressed = ctx.active_version >= COMPRESSED_COMMANDS_SINCE;
+        let most = if is_compressed { MAX_COMPRESSED_PRODUCT_BYTES } else { MAX_PRODUCT_BYTES };
         for (id, (content, before)) in changed.iter().filter(|(_, (content, before))| !before.has(content)) {
-            if storage::encode(content)?.len()
-                > MAX_PRODUCT_BYTES.max(storage::encode(&before.content())?.len())
-            {
+            if storage::encode(content)?.len() > most.max(storage::encode(&before.content())?.len()) {
                 let detail = format!(
                     "product {} would have too many price rules to be edited: use a promotion",
                     content.slug

@@ -102,8 +102,11 @@ async fn too_much_at_once_is_refused_not_queued() {
     drop(all);
     assert!(replica.proposer.run(Actor::System, category("tea")).await.is_ok());
 
-    let huge =
-        CreateCategory { slug: "tea".parse().unwrap(), title: "x".repeat(300_000), details: Box::default() };
+    let huge = CreateCategory {
+        slug: "tea".parse().unwrap(),
+        title: "x".repeat(1_100_000),
+        details: Box::default(),
+    };
     let refused = replica.proposer.run(Actor::System, huge.into()).await;
     assert!(matches!(refused, Err(Unavailable::TooLarge { .. })), "{refused:?}");
     replica.close().await;
