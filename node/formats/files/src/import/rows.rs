@@ -61,8 +61,9 @@ impl<R: Read> Rows<R> {
 
     fn advance(&mut self) -> io::Result<bool> {
         let Some((converted, next)) = &mut self.converted else { return self.rows.advance() };
-        let Some(row) = converted.rows.get(*next) else { return Ok(false) };
-        (self.rows.number, self.rows.record) = row.clone();
+        let Some((line, row)) = converted.rows.get(*next) else { return Ok(false) };
+        self.rows.number = *line;
+        self.rows.record = row.record();
         *next += 1;
         Ok(true)
     }
@@ -78,7 +79,8 @@ impl<R: Read> Rows<R> {
         }
         let line = self.rows.number;
         self.read += 1;
-        if self.read > MAX_ROWS {
+        // The conversion has counted the rows of the file itself, and makes several of each.
+        if self.read > MAX_ROWS && self.converted.is_none() {
             return Err(unreadable(line, format!("the file has more than {MAX_ROWS} rows: split it")));
         }
         let row = Row::of(&self.columns, &self.rows.record, line);

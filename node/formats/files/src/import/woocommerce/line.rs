@@ -1,8 +1,7 @@
 //! The cells of one row.
 
-use csv::StringRecord;
-
 use super::layout::{Field, Layout};
+use super::sparse_row::SparseRow;
 use super::text::{plain, split};
 use crate::export::unprotect;
 use crate::import::truth;
@@ -13,7 +12,7 @@ pub(super) struct Line<'a> {
     /// The number of rows before it.
     pub index: usize,
     pub layout: &'a Layout,
-    pub record: StringRecord,
+    pub cells: SparseRow,
 }
 
 pub(super) struct Attribute<'a> {
@@ -44,7 +43,7 @@ pub(super) fn whole(text: &str) -> &str {
 
 impl Line<'_> {
     fn cell(&self, at: usize) -> &str {
-        unprotect(self.record.get(at).unwrap_or_default().trim())
+        unprotect(self.cells.get(at).trim())
     }
 
     /// Returns a cell. It is empty if the file has no such column.

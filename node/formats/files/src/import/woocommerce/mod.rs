@@ -13,6 +13,7 @@ mod names;
 mod product;
 mod sale;
 mod source;
+mod sparse_row;
 mod stock;
 #[cfg(test)]
 mod tests;
@@ -23,7 +24,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::sync::Arc;
 
-use csv::StringRecord;
 use shop::catalog::{FieldDefinition, Slug};
 use shop::job::JobError;
 use shop::{Detail, detail};
@@ -36,6 +36,7 @@ use self::losses::Losses;
 pub(super) use self::sale::SALE_LIST;
 use self::sale::Sale;
 pub(super) use self::source::Source;
+use self::sparse_row::SparseRow;
 pub(super) use self::text::escape;
 use super::columns::{Column, Columns};
 use super::qualifiers::Qualifiers;
@@ -43,16 +44,17 @@ use super::{FieldSupport, MAX_KEPT_ITEMS, MAX_ROWS, Notes};
 use crate::rule_sheet::{DateOrder, Dates};
 use crate::spreadsheet::{Rows, unreadable};
 
+/// The cells of a file, with their separators.
 const MAX_BYTES: usize = 64 << 20;
-/// A product becomes several rows.
-const MAX_CONVERTED_BYTES: usize = 2 * MAX_BYTES;
+/// The memory for the result. A product becomes several rows, and each has its handle.
+const MAX_CONVERTED_BYTES: usize = 4 * MAX_BYTES;
 
 type Cells = Vec<(Column, String)>;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Converted {
     /// Each with the line of the file that it comes from.
-    pub rows: Vec<(u32, StringRecord)>,
+    pub rows: Vec<(u32, SparseRow)>,
     pub notes: Notes,
     /// The custom fields for its attributes.
     pub fields: Vec<FieldDefinition>,
@@ -103,8 +105,8 @@ impl Layout {
         }
         let mut filled = BTreeSet::new();
         while rows.advance()? {
-            bytes += rows.record.as_slice().len() + 8 * rows.record.len();
-            check_size(rows.number, lines.len(), bytes > MAX_BYTES)?;
+            bytes += rows.record.as_slice().len() + rows.record.len();
+            check_size(rows.number, lines.len() > MAX_ROWS as usize || bytes > MAX_BYTES)?;
             if rows.record.iter().skip(self.header.len()).any(|cell| !cell.is_empty()) {
                 converted.fail(
                     rows.number,
@@ -116,12 +118,11 @@ impl Layout {
             filled.extend(
                 rows.record.iter().enumerate().filter(|(_, cell)| !cell.is_empty()).map(|(at, _)| at),
             );
-            // A clone would keep the capacity of the longest row so far.
             let line = Line {
                 number: rows.number,
                 index: lines.len(),
                 layout: self,
-                record: rows.record.iter().collect(),
+                cells: SparseRow::of(rows.record.iter()),
             };
             lines.push(line);
         }
@@ -130,7 +131,7 @@ impl Layout {
         let mut handles = BTreeMap::new();
         for family in converted.families(&lines) {
             converted.add_product(&family, &handle(&family.name, &mut handles), &dates);
-            check_size(family.product.number, converted.rows.len(), converted.bytes > MAX_CONVERTED_BYTES)?;
+            check_size(family.product.number, converted.bytes > MAX_CONVERTED_BYTES)?;
         }
         std::mem::take(&mut converted.losses).report(&mut converted.notes);
         converted.notes.errors.sort_by_key(|error| error.row);
@@ -138,8 +139,8 @@ impl Layout {
     }
 }
 
-fn check_size(line: u32, rows: usize, has_too_many_bytes: bool) -> io::Result<()> {
-    match rows > MAX_ROWS as usize || has_too_many_bytes {
+fn check_size(line: u32, is_too_large: bool) -> io::Result<()> {
+    match is_too_large {
         true => Err(unreadable(line, "the file is too large: export it category by category")),
         false => Ok(()),
     }

@@ -10,7 +10,7 @@ use super::layout::Field;
 use super::line::Line;
 use super::text::{escape, html, plain};
 use super::variants::Variant;
-use super::{Cells, Converted, Source};
+use super::{Cells, Converted, Source, SparseRow};
 use crate::import::columns::{Column, OPTIONS};
 use crate::import::{Notes, truth};
 use crate::rule_sheet::Dates;
@@ -29,7 +29,7 @@ impl Converted {
         }
         for line in std::iter::once(product).chain(family.variations.iter().copied()) {
             let mut notes = Notes::default();
-            self.qualifiers.check(&line.record, line.number, &mut notes);
+            self.qualifiers.check(&line.cells.record(), line.number, &mut notes);
             if let Some(error) = notes.errors.pop() {
                 return self.fail(error.row, &error.column, error.detail);
             }
@@ -75,10 +75,11 @@ impl Converted {
         let mut fields = vec![""; Column::ALL.len()];
         fields[Column::Handle as usize] = handle;
         cells.iter().for_each(|(column, text)| fields[*column as usize] = text);
-        self.bytes += fields.iter().map(|field| field.len() + 8).sum::<usize>();
+        let row = SparseRow::of(fields);
+        self.bytes += row.memory_bytes();
         // Beyond the limit, the whole file is refused.
         if self.bytes <= super::MAX_CONVERTED_BYTES {
-            self.rows.push((line.number, fields.into()));
+            self.rows.push((line.number, row));
         }
     }
 

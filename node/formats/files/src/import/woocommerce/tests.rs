@@ -1,9 +1,12 @@
+use std::io::Cursor;
+
 use shop::catalog::{Backorder, Content, Status};
 use shop::job::JobError;
 use shop::money::Currency;
 
 use super::text::{html, plain};
 use crate::import::tests::parse;
+use crate::import::{FieldSupport, Hints, Survey};
 
 fn places(notes: &[JobError]) -> Vec<String> {
     notes.iter().map(|note| format!("{} {}", note.row, note.column)).collect()
@@ -178,4 +181,13 @@ fn a_sale_keeps_the_dates_that_a_spreadsheet_has_rewritten() {
     for dates in ["01/02/2027,", "2027-02-01 00:00 +0100,"] {
         assert_eq!(places(&read(dates).warnings), ["2 Sale price"], "{dates}");
     }
+}
+
+#[test]
+fn a_converted_row_takes_memory_only_for_its_filled_cells() {
+    let images = Vec::from_iter((0..20).map(|number| format!("https://x.example/{number}.jpg"))).join(", ");
+    let file = format!("Type,SKU,Name,Regular price,Images\nsimple,CAP,Cap,2,\"{images}\"\n");
+    let survey = Survey::of(Cursor::new(&file), Hints::default(), FieldSupport::Shown).unwrap();
+    let bytes = survey.converted.unwrap().bytes;
+    assert!(bytes < 6 * file.len(), "{bytes} bytes for a file of {}", file.len());
 }
