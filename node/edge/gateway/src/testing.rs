@@ -452,8 +452,8 @@ impl<S: Site> Harness<S> {
         let applied = core.clone();
         let replica = shopnode_sql::Replica {
             store: core.store.clone(),
-            index_of: Arc::new(move |_| {
-                Ok(applied.applied_now().min(applied.read_model_limit.load(Ordering::Relaxed)))
+            index_of: Arc::new(move |view| {
+                Ok(applied.applied_index(view)?.min(applied.read_model_limit.load(Ordering::Relaxed)))
             }),
             has_room: Arc::new(|| true),
         };
