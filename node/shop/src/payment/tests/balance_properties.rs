@@ -302,8 +302,14 @@ impl World {
     }
 }
 
+/// `SCENARIOS` sets the number of cases, for a longer run.
+fn config() -> ProptestConfig {
+    let cases = std::env::var("SCENARIOS").map_or(200, |cases| cases.parse().unwrap());
+    ProptestConfig { rng_seed: RngSeed::Fixed(12), ..ProptestConfig::with_cases(cases) }
+}
+
 proptest::proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(12), ..ProptestConfig::with_cases(200) })]
+    #![proptest_config(config())]
 
     #[test]
     fn the_buyer_gets_what_is_owed_and_the_shop_sends_no_more(actions in vec(action(), 1..30), is_won: bool) {
@@ -329,18 +335,34 @@ proptest::proptest! {
     fn an_older_order_converts_without_a_change_of_its_ledger(
         actions in vec(prop_oneof![20 => action(), 1 => Just(Action::Swap)], 1..20),
     ) {
-        let mut world = World::new(11);
-        for action in &actions {
-            world.act(action);
-            let old = world.bought.order();
-            let new = old.at_version(VERSIONS.most);
-            let booked = ledger::balance(&old.ledger);
-            let shipping = old.ledger[0].postings.iter().filter(|posting| posting.subject == Subject::Shipping);
-            let converted = Standing::of(&new).postings(&new, &Vec::from_iter(shipping.cloned()), &booked);
-            assert_eq!(ledger::difference(&booked, converted), []);
-            assert!(new.due().max(0) <= old.due().max(0));
-            assert!(new.balance().owed <= still_owed(&old).iter().map(Purpose::total).sum());
-            assert!((0..3).all(|line| new.returnable_units(line) <= old.returnable_units(line)));
-        }
+        check_conversion(&actions);
     }
+}
+
+/// Plays the actions at version 11, and converts the order after each.
+fn check_conversion(actions: &[Action]) {
+    let mut world = World::new(11);
+    for action in actions {
+        world.act(action);
+        let old = world.bought.order();
+        let new = old.at_version(VERSIONS.most);
+        let booked = ledger::balance(&old.ledger);
+        let shipping = old.ledger[0].postings.iter().filter(|posting| posting.subject == Subject::Shipping);
+        let converted = Standing::of(&new).postings(&new, &Vec::from_iter(shipping.cloned()), &booked);
+        assert_eq!(ledger::difference(&booked, converted), []);
+        assert!(new.due().max(0) <= old.due().max(0));
+        assert!(new.balance().owed <= still_owed(&old).iter().map(Purpose::total).sum());
+        assert!((0..3).all(|line| new.returnable_units(line) <= old.returnable_units(line)));
+    }
+}
+
+#[test]
+fn an_older_order_converts_after_a_lost_dispute_has_lowered_its_tax_correction() {
+    check_conversion(&[
+        Action::OpenDispute(2_000),
+        Action::Decide(DisputeStatus::Lost),
+        Action::Dashboard(11_900, RefundClass::Items),
+        Action::Return(2, Way::GiftCard),
+        Action::CorrectTax,
+    ]);
 }

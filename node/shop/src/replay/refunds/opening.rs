@@ -43,7 +43,7 @@ pub(crate) fn account(order: &Order) -> Account {
         // It may have made up for a failed refund, so staff are asked again.
         refund.answer.take_if(|class| *class == RefundClass::Items && whole.refunding() > order.refunding());
         // One that has repeated a failed refund has not lowered the sale again.
-        refund.is_booked = refund.unused() <= goodwill;
+        refund.is_booked = refund.unused() <= goodwill || !order.refunds.iter().any(Refund::has_failed);
         goodwill -= if refund.is_booked { refund.unused() } else { 0 };
     }
     let sale = (Standing::of_items(&whole).goodwill - goodwill - withheld).max(0);
