@@ -294,6 +294,21 @@ async fn the_home_page_shows_a_carriers_problem_until_it_is_solved_or_handled() 
 }
 
 #[tokio::test]
+async fn a_batch_does_not_ship_what_its_form_has_not_shown() {
+    for (path, form) in [("orders/ship", "ship"), ("labels/new", "labels")] {
+        let (harness, _fake, _) = shop(&["Weg 1"]).await;
+        let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+        let page = packer.page(&format!("/console/{path}?orders=1001")).await;
+        api(&harness, "POST /admin/v1/orders/1001/edits", json!({"add": [{"sku": "TEA", "quantity": 1}]}))
+            .await;
+        api(&harness, "POST /admin/v1/orders/1001/mark-paid", json!({})).await;
+        let page = send(&mut packer, &page, form, &[("orders", "1001")]).await.text;
+        has(&page, &["order has changed meanwhile"]);
+        assert_eq!(send(&mut packer, &page, form, &[("orders", "1001")]).await.status, 303, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn batches_leave_out_a_test_order_unless_staff_choose_it() {
     let (harness, _fake, _) = shop(&["Weg 1"]).await;
     let order = place(&harness, json!({"payment": {"provider": "sandbox", "method": "card_ok"}})).await;

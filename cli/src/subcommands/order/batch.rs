@@ -56,13 +56,17 @@ async fn ship_many(
     file: Option<PathBuf>,
     carrier: Option<String>,
 ) -> Result<(), Failure> {
-    let mut orders = Vec::from_iter(ids.into_iter().map(|order| ShipmentInput { order, tracking: None }));
+    let mut orders = Vec::from_iter(ids.into_iter().map(|order| ShipmentInput {
+        order,
+        tracking: None,
+        if_revision: None,
+    }));
     if let Some(path) = &file {
         let file = std::fs::read(path).map_err(|error| Detail::from(error.to_string()));
         let rows = file.and_then(|file| tracking_list(&file, carrier.as_deref().unwrap_or_default()));
         for (number, tracking) in rows.map_err(|why| Failure::Usage(format!("{}: {why}", path.display())))? {
             let order = Reference::Name(number.to_string());
-            orders.push(ShipmentInput { order, tracking: Some(tracking) });
+            orders.push(ShipmentInput { order, tracking: Some(tracking), if_revision: None });
         }
     }
     let names = Vec::from_iter(orders.iter().take(MAX_BATCH).map(|shipment| shipment.order.to_string()));

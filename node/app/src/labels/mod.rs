@@ -13,7 +13,7 @@ use shop::label::{AcknowledgeLabel, CancelLabel, RefreshLabel, RequestLabel};
 use shop::order::{Safeguards, queries};
 use shop::version::SAFEGUARDS_SINCE;
 use shopnode_api_types::label::{CancelLabelInput, LabelInput, LabelResult, LabelView, OrderLabelInput};
-use shopnode_api_types::order::{MAX_BATCH, ShipmentError};
+use shopnode_api_types::order::MAX_BATCH;
 use shopnode_api_types::{Checks, item};
 use shopnode_gateway::{App, Call, CommandResult, Problem};
 
@@ -22,6 +22,7 @@ pub use self::carriers::{carrier_of, list_services};
 pub use self::list::{count_to_check, find_label, list_labels};
 use crate::names::{Place, resolve};
 use crate::orders;
+use crate::orders::batch::{at_revision, order_error};
 
 /// Commands that are proposed together share a write to the log. Too many would miss their deadline on a busy node.
 const BATCH_SIZE: usize = 10;
@@ -111,17 +112,12 @@ pub async fn buy_labels(
 async fn request_in(call: &Call, batch: &str, input: &OrderLabelInput, fingerprint: [u8; 32]) -> LabelResult {
     let requested = async {
         let order = resolve(call, input.order.clone(), Place::Path).await?;
-        request(&call.for_item(order)?, order, input.label.clone(), Some(batch.to_owned()), fingerprint).await
+        let call = at_revision(call.for_item(order)?, order, input.if_revision);
+        request(&call, order, input.label.clone(), Some(batch.to_owned()), fingerprint).await
     };
     let (label, error) = match requested.await {
         Ok((_, label)) => (Some(label), None),
-        Err(problem) => (
-            None,
-            Some(ShipmentError {
-                code: problem.code().as_str().to_owned(),
-                detail: problem.detail().clone(),
-            }),
-        ),
+        Err(problem) => (None, Some(order_error(&problem))),
     };
     LabelResult { order: input.order.to_string(), label, error }
 }

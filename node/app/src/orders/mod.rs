@@ -1,6 +1,7 @@
 //! Places, reads, pays, cancels, updates and erases orders, and decides who may access an order.
 
 pub mod adjust;
+pub(crate) mod batch;
 mod client_library;
 pub mod corrections;
 pub mod doubts;

@@ -4,10 +4,11 @@ use futures::future::join_all;
 use shop::ids::OrderId;
 use shop::order::{Safeguards, queries};
 use shop::version::SAFEGUARDS_SINCE;
-use shopnode_api_types::order::{FulfilmentInput, MAX_BATCH, ShipmentError, ShipmentInput, ShipmentResult};
+use shopnode_api_types::order::{FulfilmentInput, MAX_BATCH, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Checks, item};
 use shopnode_gateway::{Call, CommandResult, Problem};
 
+use super::batch::{at_revision, order_error};
 use crate::names::{Place, resolve};
 
 /// Commands that are proposed together share a write to the log.
@@ -61,10 +62,7 @@ pub async fn ship_orders(
     for some in shipments.chunks(BATCH_SIZE) {
         let sent = Vec::from_iter(some.iter().map(|shipment| ship(call, shipment, fingerprint)));
         for (shipment, result) in some.iter().zip(join_all(sent).await) {
-            let error = result.err().map(|problem| ShipmentError {
-                code: problem.code().as_str().to_owned(),
-                detail: problem.detail().clone(),
-            });
+            let error = result.as_ref().err().map(order_error);
             results.push(ShipmentResult { order: shipment.order.to_string(), error });
         }
     }
@@ -74,5 +72,6 @@ pub async fn ship_orders(
 async fn ship(call: &Call, shipment: &ShipmentInput, fingerprint: [u8; 32]) -> Result<(), Problem> {
     let order = resolve(call, shipment.order.clone(), Place::Path).await?;
     let input = FulfilmentInput { tracking: shipment.tracking.clone(), ..FulfilmentInput::default() };
-    ship_order(&call.for_item(&shipment.order)?, order, input, fingerprint).await.map(drop)
+    let call = at_revision(call.for_item(&shipment.order)?, order, shipment.if_revision);
+    ship_order(&call, order, input, fingerprint).await.map(drop)
 }

@@ -89,6 +89,9 @@ pub struct OrderLabelInput {
     pub order: Reference<OrderId>,
     #[serde(default)]
     pub label: LabelInput,
+    /// The order's `revision` as it was shown. If the order has changed since, it fails with `precondition_failed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub if_revision: Option<u64>,
 }
 
 /// What became of one order of a batch.

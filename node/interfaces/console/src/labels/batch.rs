@@ -17,7 +17,7 @@ use shopnode_theme::format::encoded;
 use super::order::{card, draft, rejection};
 use super::services::{carriers, with_service};
 use crate::kit::{Form, Page, Screen};
-use crate::orders::{get, named, selected};
+use crate::orders::{get, named, selected, shown_revision};
 
 pub async fn review(page: Page) -> Result<Screen, Problem> {
     screen(&page, selected(&page).await?).await
@@ -69,6 +69,7 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
     let shared = with_service(from_value(typed)?)?;
     let now = form.call.app.clock.now();
     let version = form.call.app.health.active_version();
+    let sent = form.clone();
     let checked = form.call.read(move |view| {
         let mut inputs = Vec::new();
         let mut errors = Vec::new();
@@ -90,7 +91,8 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
             let wrong = rejection(view, id, &order, label.clone(), now, version)?
                 .filter(|it| it.code == Code::InvalidValue);
             errors.extend(wrong.into_iter().flat_map(|it| it.errors).map(|error| at_field(error, &number)));
-            inputs.push(OrderLabelInput { order: Reference::Id(id), label });
+            let if_revision = shown_revision(&sent, order.number);
+            inputs.push(OrderLabelInput { order: Reference::Id(id), label, if_revision });
         }
         match errors.first() {
             None => Ok(inputs),

@@ -45,6 +45,12 @@ pub async fn named(page: &Page, names: &str) -> Result<Vec<OrderId>, Problem> {
     if names.is_empty() { Ok(Vec::new()) } else { named_orders(&page.call, names).await }
 }
 
+/// Returns the revision at which a batch's form has shown the order with this number.
+pub fn shown_revision(form: &Form, number: u64) -> Option<u64> {
+    let start = format!("{number} ");
+    form.all("_revisions").find_map(|pair| pair.strip_prefix(&start)?.parse().ok())
+}
+
 pub async fn print(page: Page) -> Result<Screen, Problem> {
     let (ids, left_out) = to_print(&page).await?;
     let list = match page.parameter("labels") {
@@ -122,8 +128,11 @@ pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
 /// Returns the ticked orders with their tracking. If the page lists no orders, the file names them.
 fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
     let wrong = |pointer: &str, detail: Detail| Problem::at(Code::InvalidValue, pointer, detail);
-    let shipment =
-        |number: u64, tracking| ShipmentInput { order: Reference::Name(number.to_string()), tracking };
+    let shipment = |number: u64, tracking| ShipmentInput {
+        order: Reference::Name(number.to_string()),
+        tracking,
+        if_revision: shown_revision(form, number),
+    };
     let file = form.files("list").next().map(|file| tracking_list(&file.bytes, form.text("carrier")));
     let mut rows = file.transpose().map_err(|detail| wrong("/_list", detail))?;
     if form.text("_listed").is_empty() {

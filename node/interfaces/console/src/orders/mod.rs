@@ -11,7 +11,7 @@ mod payments;
 use shopnode_gateway::Routes;
 use shopnode_operations as op;
 
-pub use self::batch::{named, selected};
+pub use self::batch::{named, selected, shown_revision};
 pub use self::changes::{at_typed_line, take_lines};
 pub use self::detail::{get, order_screen, submit};
 pub use self::list::count;

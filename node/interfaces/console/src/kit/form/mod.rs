@@ -108,7 +108,7 @@ impl FromRequest<App> for Form {
         let values = typed
             .values
             .iter()
-            .filter(|(name, _)| !matches!(name.as_str(), "_seen" | "_revision" | "_order"));
+            .filter(|(name, _)| !matches!(name.as_str(), "_seen" | "_revision" | "_order" | "_revisions"));
         let values = values.flat_map(|(name, value)| [name.as_bytes(), value.as_bytes()]);
         for part in values.chain(files.iter().map(|file| &file.bytes[..])) {
             hash.update((part.len() as u64).to_be_bytes());
