@@ -636,7 +636,8 @@ async fn a_customer_s_export_has_all_orders_page_by_page_and_is_for_staff() {
 async fn a_product_larger_than_a_log_entry_is_created_and_archived() {
     let harness = selling().await;
     let variant = |number: u32| {
-        let options = ["a", "b", "c"].map(|letter| format!("{number} {}", letter.repeat(240)));
+        let [a, b, c] = ["a", "b", "c"].map(|letter| format!("{number} {}", letter.repeat(240)));
+        let options = json!({"a": a, "b": b, "c": c});
         json!({"sku": format!("L-{number}"), "options": options, "prices": [{"amount": 999, "currency": "EUR"}]})
     };
     let variants = Vec::from_iter((0..400).map(variant));

@@ -1,8 +1,8 @@
 //! From active version 12, an import writes many customers or subscribers with one command.
 
-use shop::Command;
 use shop::cluster::RaiseActiveVersion;
 use shop::import::ImportPeople;
+use shop::{Actor, Command};
 
 use crate::Entry;
 use crate::script::{Player, customer_with, fill, set_up};
@@ -16,6 +16,7 @@ pub fn play() -> Vec<Entry> {
     let mut player = Player::new();
     set_up(&mut player);
     fill(&mut player);
+    player.sender = Some((Actor::System, None));
     for to in 8..=12 {
         player.refused(customers(&["ada"]), "level_too_low");
         player.ok(RaiseActiveVersion { to, program: "0.6.0".into() });
