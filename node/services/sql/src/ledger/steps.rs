@@ -72,7 +72,10 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
     if order.exchange_of.is_some() && random.random_ratio(1, 4) {
         return refund(Some(random.random_range(1..500)), RefundItems::default());
     }
-    match random.random_range(0..64) {
+    // Only older orders assign a refund in the dashboard to their items, so they get more of those.
+    let is_older = order.account.is_none() && order.is_paid() && order.refunds.is_empty();
+    let kind = if is_older && random.random_ratio(1, 4) { 33 } else { random.random_range(0..64) };
+    match kind {
         0..=1 => MarkSending {
             fence: fence(),
             call: Call { payment, operation: Operation::Authorize, sequence: 1 },

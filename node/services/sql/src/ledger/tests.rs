@@ -221,7 +221,7 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
             it.separate_test_orders = separates_tests;
         }));
         let mut money = 0;
-        for oldest in [VERSIONS.most, VERSIONS.most, 9, 11].repeat(12).into_iter().chain([11; 6]) {
+        for oldest in [VERSIONS.most, VERSIONS.most, 9, 11].repeat(12) {
             for (id, order) in play(desk, &mut random, seed, oldest) {
                 // Whatever has not shipped is invoiced now, if anything is left of it.
                 _ = (order.status == Status::Open)
