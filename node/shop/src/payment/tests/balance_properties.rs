@@ -366,3 +366,19 @@ fn an_older_order_converts_after_a_lost_dispute_has_lowered_its_tax_correction()
         Action::CorrectTax,
     ]);
 }
+
+#[test]
+fn an_older_order_with_an_amount_due_converts_after_a_lost_dispute_has_paid_its_failed_refund() {
+    check_conversion(&[
+        Action::OpenDispute(11_900),
+        Action::Dashboard(3_079, RefundClass::Items),
+        Action::RefundShipped(2),
+        Action::Reduce(Some(0), 1_827),
+        Action::Decide(DisputeStatus::Lost),
+        Action::Swap,
+        Action::RefundShipped(0),
+        Action::Dashboard(11_900, RefundClass::Items),
+        Action::Dashboard(11_900, RefundClass::Items),
+        Action::Send(false),
+    ]);
+}

@@ -39,12 +39,17 @@ pub(crate) fn account(order: &Order) -> Account {
     if !is_due {
         goodwill = goodwill.max(0);
     }
+    let has_failure = order.refunds.iter().any(Refund::has_failed);
+    let mut unbooked = (without_loss - order.bad_debt()).max(0);
     for refund in &mut outside {
         // It may have made up for a failed refund, so staff are asked again.
         refund.answer.take_if(|class| *class == RefundClass::Items && whole.refunding() > order.refunding());
         // One that has repeated a failed refund has not lowered the sale again.
-        refund.is_booked = refund.unused() <= goodwill || !order.refunds.iter().any(Refund::has_failed);
-        goodwill -= if refund.is_booked { refund.unused() } else { 0 };
+        refund.is_booked = refund.unused() <= unbooked || !has_failure;
+        if refund.is_booked {
+            unbooked -= refund.unused();
+            goodwill -= refund.unused();
+        }
     }
     let sale = (Standing::of_items(&whole).goodwill - goodwill - withheld).max(0);
     let goodwill = order.totals.total - credits.iter().map(Credit::amount).sum::<i64>() - sale;
