@@ -102,11 +102,13 @@ function custom({ script }) {
   return (event, ecommerce) => void (isFirst && dataLayer.push({ ecommerce: null }, { event, ecommerce }));
 }
 
+const runsBeyond = (/** @type {string[]} */ purposes) => [...running.keys()].some(({ purpose }) => !purposes.includes(purpose));
+
 /** Loads or stops services, as the cookie says. */
 function apply() {
   if (isStopping) return;
   const purposes = agreed() ?? [];
-  if ([...running.keys()].some(({ purpose }) => !purposes.includes(purpose))) return stop();
+  if (runsBeyond(purposes)) return stop();
   const added = services.filter((service) => purposes.includes(service.purpose) && !running.has(service));
   if (!added.length) return;
   Object.assign(window, { dataLayer });
@@ -196,7 +198,7 @@ function choose(purposes) {
   if (LOCAL_COPY) document.cookie = `${LOCAL_COPY}=${value}`;
   for (const [purpose, pattern] of Object.entries(COOKIES)) if (!purposes.includes(purpose)) deleteCookies(pattern);
   const changed = () => {
-    otherTabs.postMessage(null);
+    otherTabs.postMessage(purposes);
     apply();
   };
   saving.abort();
@@ -234,7 +236,8 @@ new ResizeObserver(() => {
   document.documentElement.classList.toggle("has-consent-banner", !banner.hidden);
   document.documentElement.style.setProperty("--consent-height", `${banner.offsetHeight + 24}px`);
 }).observe(banner);
-otherTabs.addEventListener("message", refresh);
+// The message can arrive before the new cookie does.
+otherTabs.addEventListener("message", ({ data }) => (runsBeyond(data) ? stop() : refresh()));
 addEventListener("pageshow", ({ persisted }) => persisted && refresh());
 refresh();
 
