@@ -3,6 +3,8 @@
 use reqwest::Method;
 use reqwest::header::{HeaderMap, IF_MATCH};
 use serde_json::{Value, json};
+use shopnode_api_types::from_value;
+use shopnode_api_types::storefront::remove_omitted_third_level;
 use shopnode_operations::{self as op, Operation, Target};
 
 use super::compare::patch;
@@ -132,6 +134,9 @@ async fn write(remote: &mut Remote<'_>, change: &Change) -> Result<(), Failure> 
     }
     let route = resource.create.filter(|_| old.is_null()).unwrap_or(resource.write);
     let mut body = if *route.method == Method::PATCH { patch(old, new) } else { new.clone() };
+    if let Ok(menus) = from_value(old["menus"].clone()) {
+        remove_omitted_third_level(&mut body, &menus);
+    }
     for picked in body.pointer_mut(PICKED).and_then(Value::as_array_mut).into_iter().flatten() {
         let product = remote.product(picked.as_str().unwrap_or_default()).await?;
         *picked =

@@ -234,7 +234,8 @@ pub struct SubmenuItem {
     /// A path of the storefront without the language, or an `https:`, `mailto:` or `tel:` URL.
     #[schema(example = "/collections/tea")]
     pub url: String,
-    /// The links on the third level. Omitted if there are none.
+    /// The links on the third level. Omitted if there are none. A request that omits them keeps those of the stored link
+    /// with this `url`: send `[]` to remove them.
     #[serde(default, with = "storage::Since::<12>", skip_serializing_if = "storage::since::is_omitted")]
     pub links: Vec<Link>,
 }

@@ -119,4 +119,12 @@ async fn the_storefront_and_the_console_show_a_third_level() {
     has(between(&page, "<footer", "</footer>"), &nested);
     let form = shop.harness.admin("GET /console/menus", &[], "").await.text;
     has(&form, &["value=\"Green\"", "Add a link below Tea"]);
+
+    let renamed = json!({"title": "Teas", "url": "/search"});
+    let emptied = json!({"title": "Tea", "url": "/search", "links": []});
+    let [main, footer] = [renamed, emptied].map(|link| json!([{"title": "Shop", "links": [link]}]));
+    shop.admin("PATCH /admin/v1/storefront", json!({"menus": {"main": main, "footer": footer}})).await;
+    let page = shop.browser().page("/").await;
+    has(between(&page, "id=\"menu\"", "</nav>"), &["Teas", "Green"]);
+    assert!(!between(&page, "<footer", "</footer>").contains("Green"));
 }

@@ -8,6 +8,7 @@ mod service;
 mod settings;
 #[cfg(test)]
 mod tests;
+mod third_level;
 mod view;
 
 pub use article::*;
@@ -16,4 +17,5 @@ pub use page::*;
 pub use redirect::*;
 pub use service::*;
 pub use settings::*;
+pub use third_level::*;
 pub use view::*;

@@ -3,7 +3,7 @@
 use http::StatusCode;
 use shop::settings::settings;
 use shop::storefront::{live_edited_texts, storefront};
-use shopnode_api_types::storefront::{PublicStorefrontView, StorefrontView};
+use shopnode_api_types::storefront::{PublicStorefrontView, StorefrontView, keep_third_level};
 use shopnode_app::services::{list_services, set_services};
 use shopnode_app::storefront::update_storefront;
 use shopnode_cluster::replica::changes::STOREFRONT;
@@ -19,7 +19,12 @@ pub fn routes(api: &mut Api) {
         seen.answer_revision(seen.value.revision, &call)
     });
     api.add(op::PatchStorefront, async |call, body| {
-        let (done, mut view) = update_storefront(&call, body.value, body.fingerprint).await?;
+        let mut patch = body.value;
+        keep_third_level(
+            &mut patch,
+            &call.read_records(|view| Ok(storefront(view)?)).await?.value.settings.menus,
+        );
+        let (done, mut view) = update_storefront(&call, patch, body.fingerprint).await?;
         view.is_rehearsal = call.app.backups.settings.is_rehearsal;
         done.answer(StatusCode::OK, &view)?.tagged(view.revision)
     });
