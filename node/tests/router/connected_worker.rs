@@ -38,6 +38,8 @@ struct Books {
     drops_refund: bool,
     fails_next_look_up: bool,
     is_silent: bool,
+    /// Whether sweeps learn nothing.
+    hides_changes: bool,
 }
 
 impl Books {
@@ -110,14 +112,20 @@ impl HostedPayments for Wallet {
     }
 
     fn changed_since(&self, _: Timestamp) -> Call<'_, Vec<Hint>> {
-        Box::pin(
-            async move { Ok(self.books().disputes.iter().map(|_| Hint::Reference("0".into())).collect()) },
-        )
+        let books = self.books();
+        let listed = books.disputes.iter().filter(|_| !books.hides_changes);
+        let hints = listed.map(|_| Hint::Reference("0".into())).collect();
+        Box::pin(async move { Ok(hints) })
     }
 
     fn refunded_since(&self, _: Timestamp) -> Call<'_, Vec<Hint>> {
         Box::pin(async move { Ok(self.books().refunded.clone()) })
     }
+}
+
+fn dispute(amount: shop::Money) -> Dispute {
+    let status = DisputeStatus::NeedsResponse;
+    Dispute { object: "d".into(), status, amount, reason: "other".into(), respond_by: None }
 }
 
 struct Node {
@@ -174,7 +182,11 @@ impl Node {
 
     /// Starts the node again when no earlier call can still take effect.
     async fn resume_later(&mut self) {
-        self.cluster.restart_with_clock(1, 11 * 60_000).await;
+        self.resume_after(11).await;
+    }
+
+    async fn resume_after(&mut self, minutes: i64) {
+        self.cluster.restart_with_clock(1, minutes * 60_000).await;
         self.cluster.replica(1).ready(LIMIT).await.unwrap();
         self.work();
     }
@@ -226,20 +238,13 @@ async fn money_moves_once_although_responses_are_lost() {
     node.refund(id, 200, RefundState::Unknown).await;
 
     node.stop().await;
-    let status = DisputeStatus::NeedsResponse;
-    node.wallet.books().disputes.push(Dispute {
-        object: "d".into(),
-        status,
-        amount,
-        reason: "other".into(),
-        respond_by: None,
-    });
+    node.wallet.books().disputes.push(dispute(amount));
+    node.wallet.books().hides_changes = true;
     node.resume_later().await;
     // The disputed money waits.
     let is_sent =
         || node.order(id).refunds.iter().any(|it| (it.amount, it.state) == (150, RefundState::Succeeded));
     until("the refund is sent again", is_sent).await;
-    until("the dispute is found", || node.order(id).disputes().count() == 1).await;
     let refunds = Vec::from_iter(node.wallet.books().payment("0").refunds.iter().map(|it| it.amount.amount));
     assert_eq!(
         (node.wallet.books().captures, refunds, node.order(id).is_test()),
@@ -274,7 +279,7 @@ async fn no_refund_is_sent_before_the_provider_has_listed_its_own() {
 }
 
 #[tokio::test]
-async fn a_sweep_finds_a_refund_from_the_dashboard() {
+async fn a_sweep_finds_a_refund_from_the_dashboard_and_a_dispute() {
     let mut node = Node::new().await;
     let id = node.buy().await;
     node.stop().await;
@@ -285,6 +290,12 @@ async fn a_sweep_finds_a_refund_from_the_dashboard() {
 
     node.resume_later().await;
     until("the refund is found", || node.order(id).refunds.iter().any(|it| it.amount == 50)).await;
+    node.stop().await;
+    node.wallet.books().refunded.clear();
+    node.wallet.books().disputes.push(dispute(amount));
+
+    node.resume_after(22).await;
+    until("the dispute is found", || node.order(id).disputes().count() == 1).await;
     node.stop().await;
 }
 
@@ -325,5 +336,11 @@ async fn an_open_order_gets_the_refund_that_a_restore_has_lost() {
 
     node.resume_later().await;
     until("the refund is found", || node.order(id).refunds.iter().any(|it| it.amount == 50)).await;
+    node.stop().await;
+    node.wallet.books().refunded.clear();
+    node.wallet.books().disputes.push(dispute(amount));
+
+    node.resume_after(22).await;
+    until("the dispute is found", || node.order(id).disputes().count() == 1).await;
     node.stop().await;
 }

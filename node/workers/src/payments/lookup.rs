@@ -304,15 +304,15 @@ impl Work<'_> {
         Ok(taken)
     }
 
-    /// Records the disputes before a refund is first sent, because they may leave less to refund. Returns whether the
-    /// order has changed.
+    /// Records the disputes before a refund is first sent under its key, because they may leave less to refund. Returns
+    /// whether the order has changed.
     async fn learn_disputes(
         &self,
         adapter: &dyn HostedPayments,
         provider: Provider,
         payments: &[Observed],
     ) -> Result<bool, WorkerError> {
-        if self.call_context.was_refund_sent {
+        if self.call_context.tries > 0 {
             return Ok(false);
         }
         let account =
