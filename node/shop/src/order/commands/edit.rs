@@ -210,9 +210,9 @@ impl EditOrder {
             );
             if order.sale() > before.sale() && before.has_disputed_credit() {
                 let detail = detail!(
-                    "this order's credit is disputed money, and cannot pay for more: place a new order"
+                    "the money for this order's earlier reductions is disputed, so its total cannot rise: swap items at the same price, or place a new order"
                 );
-                return Err(Rejection::at(Code::Conflict, "/add", detail).into());
+                return Err(Rejection::at(Code::InvalidValue, "/add", detail).into());
             }
             let payout = Payout::since(&before.balance(), &order);
             let refunds = payout.refunds(&order);

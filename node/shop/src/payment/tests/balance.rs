@@ -286,7 +286,7 @@ fn money_that_a_dispute_has_taken_does_not_pay_for_added_items() {
         bought.dispute(10_490, status);
         bought.desk.harness.ok(edit(bought.id, &[("CUP", 1)], &[(0, 1)]));
         bought.desk.harness.ok(CancelUnits { order: bought.id, lines: vec![(0, 1)] });
-        assert_eq!(bought.desk.harness.refused(edit(bought.id, &[("CUP", 1)], &[])).code, Code::Conflict);
+        assert_eq!(bought.desk.harness.refused(edit(bought.id, &[("CUP", 1)], &[])).code, Code::InvalidValue);
     }
 }
 
