@@ -22,7 +22,7 @@ pub struct Balance {
     pub due: i64,
     /// What the order's own returns have taken off before it was paid.
     pub credited_for_returns: i64,
-    /// What the shop has received, less the refunds that have not failed.
+    /// What the shop has received, less lost disputes and the refunds that have not failed.
     pub net_payment: i64,
     /// What has left the shop, or is on a gift card.
     pub refunded: i64,
@@ -41,7 +41,7 @@ impl Balance {
         let mut balance = Self {
             due: if is_wanted(order) { order.due() } else { 0 },
             credited_for_returns,
-            net_payment: order.captured() - order.refunding(),
+            net_payment: order.captured() - order.refunding() - order.lost(),
             ..Self::default()
         };
         if !matches!(order.status, Status::Canceled | Status::Expired) {

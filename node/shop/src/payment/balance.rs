@@ -143,7 +143,7 @@ impl Order {
         self.attempts.iter().map(Attempt::settled).sum()
     }
 
-    pub(super) fn lost(&self) -> i64 {
+    pub(crate) fn lost(&self) -> i64 {
         self.attempts.iter().map(Attempt::lost).sum()
     }
 }

@@ -211,6 +211,8 @@ async fn after_a_lost_dispute_nothing_ships_unless_staff_insist() {
         assert_eq!(refused["errors"][0]["pointer"], "/allow_unpaid");
     }
     assert_eq!(shop.numbers_of("view=to_ship").await, json!([]));
+    let page = open(&shop.harness, &console(&other)).await;
+    has(&page, &["<dt>Chargeback</dt>", "Net payment</dt><dd class=\"total\">€0.00"]);
     let page = open(&shop.harness, &console(&exchange)).await;
     has(&page, &["Ship although a lost dispute has taken the money"]);
     send(&shop.harness, &page, "ship", &[("allow_unpaid", "on")]).await;
