@@ -158,7 +158,8 @@ impl ViewScan<'_> {
         if self.view.is_latest() {
             return Ok(None);
         }
-        let (start, end) = (self.range.start.as_slice(), self.range.end.as_deref());
+        let start = self.range.start.as_slice();
+        let end = self.range.end.as_deref();
         let images = self.view.pre_images(prefix_of(start)..=end.map_or(u8::MAX, prefix_of))?;
         let last = self.last.as_deref();
         let found = match self.direction {

@@ -108,7 +108,8 @@ fn readers_see_a_constant_sum_while_units_move_between_records_on_disk() {
     let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         for span in [Span::<Counters>::all, || Span::all().reversed()] {
-            let (store, is_done) = (&store, &is_done);
+            let store = &store;
+            let is_done = &is_done;
             scope.spawn(move || {
                 while !is_done.load(Ordering::Relaxed) {
                     assert_eq!(store.view().scan(span()).map(|record| record.unwrap().1.0).sum::<u64>(), 600);
