@@ -241,7 +241,8 @@ fn with_failed_refund_from_version_11(before_failure: impl FnOnce(&mut Bought)) 
     let mut bought = Bought::at_version(11, &[("CUP", 5)]).ship(&[]);
     bought.take_back(0, Way::Card).unwrap();
     let report = |status| refund_report(RefundId::of(bought.id, 1), status, 2_000);
-    let (succeeded, failed) = (report(RefundStatus::Succeeded), report(RefundStatus::Failed));
+    let succeeded = report(RefundStatus::Succeeded);
+    let failed = report(RefundStatus::Failed);
     bought.desk.observe(succeeded, Source::Webhook);
     before_failure(&mut bought);
     bought.desk.observe(failed, Source::Webhook);
