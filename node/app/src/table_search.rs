@@ -4,7 +4,7 @@ use shop::Code;
 use shopnode_gateway::{Call, Problem};
 use storage::{Fault, Read, Span, Table, View};
 
-/// An open view delays commits.
+/// A view that stays open holds memory.
 const RECORDS_PER_VIEW: usize = 500;
 const MAX_RECORDS: usize = 5_000_000;
 
