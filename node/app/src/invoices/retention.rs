@@ -45,11 +45,16 @@ pub async fn invoices_kept_until(
 
 /// Returns orders that the customer's client has placed, and those that staff have placed.
 pub(crate) fn newest_orders(view: &View<'_>, id: CustomerId) -> Result<Vec<OrderId>, Fault> {
+    customer_orders(view, id, MAX_ORDERS)
+}
+
+/// As [`newest_orders`], with up to `most` of each kind.
+pub(crate) fn customer_orders(view: &View<'_>, id: CustomerId, most: usize) -> Result<Vec<OrderId>, Fault> {
     let owner = customer(view, id, None)?.and_then(|found| found.owner);
     let mut orders = Vec::new();
     for placer in std::iter::once(None).chain(owner.map(Some)) {
         let span = Span::<OrdersByCustomer>::prefix(&(placer, Some(id))).reversed();
-        for entry in view.scan(span).take(MAX_ORDERS) {
+        for entry in view.scan(span).take(most) {
             orders.push(entry?.0.2);
         }
     }

@@ -8,7 +8,7 @@ use shop::{Code, detail};
 use shopnode_gateway::{Call, Problem};
 use storage::{Fault, View};
 
-use crate::invoices::retention::newest_orders;
+use crate::invoices::retention::customer_orders;
 
 /// Checks these orders, and those of these customers.
 ///
@@ -21,7 +21,7 @@ pub(crate) async fn check_delivered(
 ) -> Result<(), Problem> {
     let checked = call.read(move |view| {
         for id in customers {
-            orders.extend(newest_orders(view, id)?);
+            orders.extend(customer_orders(view, id, usize::MAX)?);
         }
         for id in orders {
             if let Some(order) = queries::get(view, id)?
