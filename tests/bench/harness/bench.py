@@ -51,6 +51,10 @@ class Bench:
     round_trips_ms: list[int] = field(default_factory=lambda: [2, 30, 80, 150])
     steady_seconds: float = 120.0
     imported_products: int = 5_000
+    #: For the row `sweep`: the size of its large shop, and a pattern that selects its requests.
+    swept_products: int = 50_000
+    swept_variants: int = 2_000
+    matching: str = ""
     #: Notes that are printed below the table.
     notes: list[str] = field(default_factory=list)
     opened: int = 0
@@ -66,7 +70,7 @@ class Bench:
         """Makes the settings for a test that every row produces figures. The figures themselves mean nothing."""
         return cls(directory, rounds=1, seconds=1.0, clients=[4], skus=20, sale=50, grown_orders=500, small_orders=50,
                    orders=50, kills=1, soak_seconds=2.0, log_bytes=10**5, max_photos=2, round_trips_ms=[30], steady_seconds=2.0,
-                   imported_products=20)
+                   imported_products=20, swept_products=500, swept_variants=400)
 
     @contextlib.contextmanager
     def open(self, kind: Callable[Concatenate[Path, P], S], name: str, *arguments: P.args, **options: P.kwargs) -> Iterator[S]:

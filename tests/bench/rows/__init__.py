@@ -22,6 +22,7 @@ from rows import (
     shoppers,
     sign_ins,
     storefront,
+    sweep,
     telemetry,
     whole_order,
 )
@@ -51,5 +52,6 @@ ROWS = {
     "keeping": Row(telemetry.keeping),
     "search": Row(telemetry.search, heading="log search"),
     "read-model": Row(read_model.run, heading="read model"),
+    "sweep": Row(sweep.run),
     "search-quality": Row(search_quality.run, heading=search_quality.ROW),
 }

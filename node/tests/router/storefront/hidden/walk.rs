@@ -273,11 +273,18 @@ async fn the_walk_covers_every_route_and_finds_what_is_not_hidden() {
         };
         format!("{} {name}", ["-", "product", "price"][customer[route].max(*found) as usize])
     };
-    let found = BTreeSet::from_iter(guest.iter().filter(|(route, _)| is_public(route)).map(line));
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/router/storefront/hidden/routes.txt");
+    let found = guest.iter().filter(|(route, _)| is_public(route)).map(line);
+    assert_listed("storefront/hidden/routes.txt", &found.collect());
+    // The benchmarks read both lists.
+    let in_console = guest.keys().filter(|route| route.starts_with("/console"));
+    assert_listed("console_routes.txt", &in_console.cloned().collect());
+}
+
+fn assert_listed(name: &str, found: &BTreeSet<String>) {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/router").join(name);
     let listed = std::fs::read_to_string(file).unwrap();
     let listed = BTreeSet::from_iter(listed.lines().filter(|line| !line.starts_with('#')).map(str::to_owned));
     let new = Vec::from_iter(found.difference(&listed));
-    let gone = Vec::from_iter(listed.difference(&found));
-    assert!(new.is_empty() && gone.is_empty(), "routes.txt lacks {new:#?}, and has {gone:#?}");
+    let gone = Vec::from_iter(listed.difference(found));
+    assert!(new.is_empty() && gone.is_empty(), "{name} lacks {new:#?}, and has {gone:#?}");
 }

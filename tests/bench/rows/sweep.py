@@ -1,0 +1,160 @@
+"""Runs every read and the bulk writes in a usual shop and in one of ten times the size, while orders arrive."""
+
+import re
+import statistics
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from harness import table
+from harness.bench import Bench
+from harness.figures import Figure, Sample, known
+from sweep import reads, writes
+from sweep.shop import FilledShop
+from sweep.timing import Cost, cost, orders_arrive, repeated
+
+ROW = "sweep"
+MAX_GROWTH, MAX_DELAY_BY_READ, MAX_DELAY_BY_WRITE = 2, 3, 10
+#: Below this, the orders' own CPU time and the timer hide a request's growth.
+NOISE_MS = 1.0
+GLANCE_S, SECOND_LOOK_S, WRITE_TURNS, SHOWN = 0.25, 3.0, 3, 15
+
+
+@dataclass
+class Line:
+    name: str
+    usual: Cost
+    large: Cost
+    #: The orders that arrived in the large shop meanwhile.
+    orders: Sample
+    max_delay: int
+    #: The factor by which the job itself is larger in the large shop.
+    larger: float
+
+    def growth(self) -> float:
+        return self.large.cpu_ms / self.usual.cpu_ms / self.larger
+
+    def excess_ms(self) -> float:
+        return self.large.cpu_ms - self.usual.cpu_ms * self.larger * MAX_GROWTH
+
+
+def run(bench: Bench) -> list[Figure]:
+    """Every read and the bulk writes, in a usual shop and a large one, while 200 orders a second arrive. The page cache is off.
+
+    The large shop has 50,000 products of three variants, six of 2,000 variants, 5,000 collections, 100,000 customers, 90,000 subscribers,
+    100,000 single-use codes, 3,000 discounts, 50,000 redirects and at first 50,000 orders. The usual one has a tenth of each, and products of 100
+    variants. The reads are each GET of the API's document, with each value of its filters, and each route of the pages. The lines of the orders, carts and
+    drafts that they show are variants of the largest products. A write does the same job in both shops.
+
+    One client repeats each request for a quarter of a second. A read that exceeds a bound is then repeated for three seconds, and those figures count.
+    *CPU ms* is the median of the node's CPU time from the request to its response; for a write, until the read model has the change. *Growth* is the
+    large shop's time divided by the usual one's, and for exports, feeds and the largest products also by the growth of the response or the product.
+    *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the client. The table has the worst lines by growth, by
+    order delay and by memory, and the run prints all.
+
+    The benchmark fails if a request grows more than 2 times and by more than 1 ms beyond that, or at an order delay above 3 for a read or 10 for a write.
+    """
+    if forgotten := writes.forgotten():
+        raise RuntimeError(f"the sweep lacks the bulk writes {sorted(forgotten)}: add them to tests/bench/sweep/writes.py")
+    with bench.open(FilledShop, "usual", bench.swept_products // 10, bench.swept_variants // 20) as usual, \
+            bench.open(FilledShop, "large", bench.swept_products, bench.swept_variants) as large:
+        return measure(bench, usual, large)
+
+
+def measure(bench: Bench, usual: FilledShop, large: FilledShop) -> list[Figure]:
+    alone_ms = statistics.median(_orders_alone(large) for _ in range(bench.rounds))
+    lines = [*_reads(bench, usual, large, alone_ms), *_writes(bench, usual, large)]
+    print(_listing(lines, alone_ms), file=sys.stderr, flush=True)
+    bench.notes.append(f"{ROW}: {len(lines)} requests were measured. Without them, the 99th percentile of orders is {alone_ms:.2f} ms")
+    bench.notes += [f"FAILED: {ROW}: {line.name}: {fault}" for line in lines for fault in _faults(line, alone_ms)]
+    worst = [*sorted(lines, key=Line.excess_ms, reverse=True)[:SHOWN],
+             *sorted(lines, key=lambda line: known(line.orders["p99_ms"]) / line.max_delay, reverse=True)[:SHOWN // 2],
+             *sorted(lines, key=lambda line: line.large.more_mb, reverse=True)[:SHOWN // 3]]
+    return [_figure(line, alone_ms) for line in {line.name: line for line in worst}.values()]
+
+
+def _orders_alone(shop: FilledShop) -> float:
+    with orders_arrive(shop) as orders:
+        time.sleep(SECOND_LOOK_S)
+    return known(orders["p99_ms"])
+
+
+def _faults(line: Line, alone_ms: float) -> Iterator[str]:
+    if line.excess_ms() > NOISE_MS:
+        yield f"grows {line.growth():.1f} times"
+    if (delay := known(line.orders["p99_ms"]) / alone_ms) > line.max_delay:
+        yield f"delays orders {delay:.1f} times"
+
+
+def _reads(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) -> Iterator[Line]:
+    for target in dict.fromkeys(reads.targets()):
+        if not re.search(bench.matching, target):
+            continue
+        responses = [shop.api.send("GET", target.format_map(shop.samples)) for shop in (usual, large)]
+        # A route that takes only a form.
+        if responses[0].status == 405:
+            continue
+        if any(response.status >= 400 for response in responses):
+            bench.notes.append(f"FAILED: {ROW}: {target}: the statuses are {[response.status for response in responses]}")
+            continue
+        larger = max(len(responses[1].body) / max(len(responses[0].body), 1), 1) if reads.WHOLE.search(target) else 1
+        line = _read(target, usual, large, larger, GLANCE_S)
+        yield _read(target, usual, large, larger, SECOND_LOOK_S) if any(_faults(line, alone_ms)) else line
+
+
+def _read(target: str, usual: FilledShop, large: FilledShop, larger: float, seconds: float) -> Line:
+    def turns(shop: FilledShop, seconds: float) -> Iterator[writes.Action]:
+        def get() -> None:
+            if (status := shop.api.send("GET", target.format_map(shop.samples)).status) >= 400:
+                raise RuntimeError(f"{target}: {status}")
+        shop.api.disconnect()
+        return repeated(get, seconds, 1)
+
+    # A tenth of the time, so that the usual shop keeps about a tenth of the orders.
+    with orders_arrive(usual):
+        in_usual = cost(usual, turns(usual, seconds / 10))
+    with orders_arrive(large) as orders:
+        in_large = cost(large, turns(large, seconds))
+    usual.api.disconnect()
+    return Line(target, in_usual, in_large, orders, MAX_DELAY_BY_READ, larger)
+
+
+def _writes(bench: Bench, usual: FilledShop, large: FilledShop) -> Iterator[Line]:
+    for write in writes.WRITES:
+        if re.search(bench.matching, write.name):
+            try:
+                in_usual, _ = _write(write, usual)
+                yield Line(write.name, in_usual, *_write(write, large), MAX_DELAY_BY_WRITE, write.larger)
+            except RuntimeError as error:
+                bench.notes.append(f"FAILED: {ROW}: {write.name}: {error}")
+
+
+def _write(write: writes.Write, shop: FilledShop) -> tuple[Cost, Sample]:
+    def until_read(action: writes.Action) -> writes.Action:
+        # A search waits for the read model.
+        return lambda: (action(), shop.api.call("GET", "/admin/v1/products?q=nothing"))
+
+    shop.api.disconnect()
+    actions = [until_read(write.prepare(shop, next(writes.TURNS))) for _ in range(WRITE_TURNS)]
+    shop.api.call("GET", "/admin/v1/products?q=nothing")
+    with orders_arrive(shop) as orders:
+        return cost(shop, iter(actions)), orders
+
+
+def _further(line: Line, alone_ms: float) -> dict[str, float | None]:
+    return {"usual ms": line.usual.cpu_ms, "growth": line.growth(), "more MB": line.large.more_mb,
+            "order delay": known(line.orders["p99_ms"]) / alone_ms, "longest order ms": line.orders["max_ms"]}
+
+
+def _figure(line: Line, alone_ms: float) -> Figure:
+    return {"row": ROW, "subject": f"`{line.name}`" if line.name.startswith("/") else line.name, "clients": 1, "measure": "cpu_ms",
+            "cpu_ms": line.large.cpu_ms, "rounds": 1, "range": None, "beside": None, "more_is_better": False, "further": _further(line, alone_ms)}
+
+
+def _listing(lines: list[Line], alone_ms: float) -> str:
+    """Returns all lines, the worst first."""
+    headings = ["large ms", "usual ms", "growth", "more MB", "order delay", "longest order ms", "request"]
+    rows = [[*map(table.number, [line.large.cpu_ms, *_further(line, alone_ms).values()]), line.name]
+            for line in sorted(lines, key=Line.excess_ms, reverse=True)]
+    return "\n".join("  ".join(cell.rjust(len(heading)) for cell, heading in zip(row, headings)) for row in [headings, *rows])

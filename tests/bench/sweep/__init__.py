@@ -1,0 +1,1 @@
+"""The parts of the row `sweep`: its shops, its requests, and how they are timed."""
