@@ -44,9 +44,48 @@ impl<T, K> Found<T, K> {
     }
 }
 
+/// Returns all items of a list. `page` gets the key to continue after and the limit, and is called only as they are needed.
+///
+/// Use it for more than one page: a larger limit does not make a page longer than [`MAX_LIMIT`].
+pub fn each<T, K>(
+    mut page: impl FnMut(Option<K>, usize) -> Result<Found<T, K>, Fault>,
+) -> impl Iterator<Item = Result<T, Fault>> {
+    let mut items = Vec::<T>::new().into_iter();
+    let mut after: Option<K> = None;
+    let mut has_more = true;
+    std::iter::from_fn(move || {
+        // A page may be empty and still have a next one.
+        while has_more && items.as_slice().is_empty() {
+            has_more = false;
+            let found = match page(after.take(), MAX_LIMIT) {
+                Ok(found) => found,
+                Err(fault) => return Some(Err(fault)),
+            };
+            has_more = found.next.is_some();
+            after = found.next;
+            items = found.items.into_iter();
+        }
+        items.next().map(Ok)
+    })
+}
+
 #[cfg(test)]
 mod tests {
-    use super::Found;
+    use storage::Fault;
+
+    use super::{Found, each};
+
+    #[test]
+    fn each_goes_past_full_and_empty_pages() {
+        let page = |after: Option<u32>, limit: usize| -> Result<_, Fault> {
+            let first = after.map_or(0, |last| last + 1);
+            let mut found = Found::of((first..250).map(|number| Ok((number, ()))), limit)?;
+            found.items.retain(|(number, ())| !(100..200).contains(number));
+            Ok(found)
+        };
+        let numbers = Vec::from_iter(each(page).map(|item| item.unwrap().0));
+        assert_eq!(numbers, Vec::from_iter((0..100).chain(200..250)));
+    }
 
     #[test]
     fn the_next_key_is_there_only_if_there_is_more() {

@@ -1,6 +1,7 @@
 //! Asks the owners before an upgrade gives the limits of an offline method to shoppers who name none.
 
 use shop::order::queries::{Filter, list};
+use shop::pagination::each;
 use shop::payment::Provider;
 use shop::settings::settings;
 use shop::version::DEFAULT_METHOD_SINCE;
@@ -17,7 +18,8 @@ pub fn find(view: &View<'_>, active_version: u32) -> Result<Option<FindingView>,
         return Ok(None);
     }
     let filter = Filter { newest_first: true, ..Filter::default() };
-    let newest = list(view, filter, None, ORDERS_CHECKED)?.items;
+    let newest = each(|after, limit| list(view, filter, after, limit)).take(ORDERS_CHECKED);
+    let newest = newest.collect::<Result<Vec<_>, _>>()?;
     let found = newest.iter().find(|(_, order)| {
         let mut manual = order.attempts.iter().filter(|attempt| attempt.provider == Provider::Manual);
         order.owner.is_none() && manual.any(|attempt| attempt.offline.is_none())

@@ -29,7 +29,6 @@ const SLACK_MILLIS: u64 = 5 * 60 * 1_000;
 const ORDERS_PER_READ: usize = 100;
 /// An order must take its lost payment before the customer can follow a new payment link.
 const EVERY: Duration = Duration::from_secs(5);
-const MAX_UNMATCHED: usize = 10_000;
 
 #[derive(Debug, thiserror::Error)]
 enum Failure {
@@ -75,7 +74,7 @@ fn open_disputes(view: &View<'_>, processor: Provider) -> Result<Vec<String>, Fa
 /// Returns the processor's ids of the unmatched payments whose orders have just that amount due.
 fn wanted_payments(view: &View<'_>, processor: Provider) -> Result<Vec<String>, Fault> {
     let mut ids = Vec::new();
-    for record in view.scan::<UnmatchedObjects>(Span::all()).take(MAX_UNMATCHED) {
+    for record in view.scan::<UnmatchedObjects>(Span::all()) {
         let (_, lost) = record?;
         if (lost.provider, lost.why) == (processor, Mismatch::NoSuchPayment)
             && matches!(lost.status.as_str(), "authorized" | "captured")

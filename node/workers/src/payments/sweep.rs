@@ -11,6 +11,7 @@ use std::time::Duration;
 use shop::Timestamp;
 use shop::order::queries::{Filter, list};
 use shop::order::{Orders, Status, payment_id};
+use shop::pagination::each;
 use shop::payment::{RefundState, State, queries};
 use shop::providers::{connection, connections};
 use shop::restore::{LastRestore, PROCESSORS};
@@ -279,8 +280,8 @@ fn first_sweep_since(view: &View<'_>, now: Timestamp) -> Result<Timestamp, Fault
 /// Returns the payments whose refund can still fail. Its order's own look-ups become rare.
 fn pending_refunds(view: &View<'_>) -> Result<Vec<Hint>, Fault> {
     let mut hints = Vec::new();
-    for id in queries::work(view, None, queries::MAX_LOOKED_AT)?.items {
-        let Some(order) = view.get::<Orders>(&id)? else { continue };
+    for id in each(|after, limit| queries::work(view, after, limit)) {
+        let Some(order) = view.get::<Orders>(&id?)? else { continue };
         let pending = order.refunds.iter().filter(|refund| refund.state == RefundState::Pending);
         hints.extend(pending.map(|refund| Hint::Attempt(refund.payment)));
     }
@@ -295,7 +296,8 @@ fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault
         let status = Some(Status::Open);
         let until = Some(restore.at);
         let filter = Filter { status, until, newest_first: true, ..Filter::default() };
-        for (id, order) in list(view, filter, None, MAX_RESTORED_ORDERS)?.items {
+        for entry in each(|after, limit| list(view, filter, after, limit)).take(MAX_RESTORED_ORDERS) {
+            let (id, order) = entry?;
             let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);
             hints.extend(paid.map(|(position, _)| Hint::Attempt(payment_id(id, position))));
         }
