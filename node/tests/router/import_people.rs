@@ -11,6 +11,7 @@ use storage::{Read, Span};
 
 use super::commerce::{import_of, selling};
 use crate::Harness;
+use crate::pages::{Browser, harness_with};
 
 const CUSTOMERS: &str = "First Name,Last Name,Email,Default Address Country Code,Phone,Accepts SMS Marketing\n\
 Nora,Example,,,'+447700900123,yes\n,,,,+49 30 901820,no\n";
@@ -178,4 +179,23 @@ async fn customers_share_log_entries_from_version_12_and_keep_their_order() {
         let emails = Vec::from_iter(customers.map(|it| it.personal.unwrap().into_inner().email));
         assert!(!shares || emails == names, "{emails:?}");
     }
+}
+
+#[tokio::test]
+async fn the_account_and_the_export_have_every_past_order() {
+    let harness = harness_with(|_| {});
+    let mut browser = Browser::signed_in(&harness, "ada@example.com").await;
+    let row =
+        |number| format!("#{number};ada@example.com;paid;;EUR;20.00;0.00;20.00;2025-09-25;1;Mug;20.00;;");
+    let rows = Vec::from_iter((1..=101).map(row)).join("\n");
+    import(&harness, &format!("{ORDER_COLUMNS}\n{rows}"), "orders", 1, [101, 0, 0, 0]).await;
+
+    let first = browser.page("/account/orders").await;
+    let cursor = first.split_once("/account/orders?past=").unwrap().1.split_once('"').unwrap().0;
+    let second = browser.page(&format!("/account/orders?past={cursor}")).await;
+    assert_eq!([&first, &second].map(|page| page.matches("Mug").count()), [100, 1]);
+    assert!(!second.contains("?past="), "{second}");
+    let id = get(&harness, "past-orders").await["data"][0]["customer_id"].take();
+    let export = get(&harness, &format!("customers/{}/export", id.as_str().unwrap())).await;
+    assert_eq!(export["past_orders"].as_array().unwrap().len(), 101);
 }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 use shop::Code;
 use shop::order::queries::list_of_owner;
+use shop::pagination::each;
 use shop::user::UpdateCustomer;
 use shopnode_api_types::user::patch_customer;
 use shopnode_gateway::{Call, CommandResult, Problem, optional_revision};
@@ -11,9 +12,6 @@ use super::email::require_recent_sign_in;
 use super::privacy::{awaits_shipment, erase_other_roles};
 use super::{current_customer, erase_customer, load_customer};
 use crate::invoices::retention::Erased;
-
-/// The number of newest orders that are checked before a customer is erased.
-const ORDERS_CHECKED: usize = 100;
 
 /// Changes the customer's own data by a merge patch.
 ///
@@ -44,9 +42,15 @@ pub async fn update_details(
 pub async fn erase_account(call: &Call) -> Result<Erased, Problem> {
     require_recent_sign_in(call)?;
     let id = current_customer(call)?;
-    let newest =
-        call.read(move |view| Ok(list_of_owner(view, None, Some(id), true, None, ORDERS_CHECKED)?)).await?;
-    if newest.value.items.iter().any(|(_, order)| awaits_shipment(order)) {
+    let is_waiting = call.read(move |view| {
+        for entry in each(|after, limit| list_of_owner(view, None, Some(id), true, after, limit)) {
+            if awaits_shipment(&entry?.1) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    });
+    if is_waiting.await?.value {
         let detail = "an order has not been shipped yet, and would lose its address: cancel it, or wait until it is shipped";
         return Err(Problem::new(Code::Conflict, detail));
     }

@@ -4,6 +4,7 @@ use shop::ids::{ClientId, CustomerId, SessionId};
 use shop::oauth::Person;
 use shop::order::queries::{OwnedKey, list_of_owner};
 use shop::order::{MAX_CLAIMED, unclaimed};
+use shop::pagination::each;
 use shop::passkey::{Owner, passkeys_of};
 use shop::past_order::queries as past_orders;
 use shop::tables::rules::{OfCustomer, OfOrder};
@@ -28,8 +29,6 @@ use super::apps::apps_of_person;
 use super::{customer_not_found, own_data};
 use crate::providers::meta::purchases_of;
 use crate::returns::returns_of_all;
-
-const MAX_PAST_ORDERS: usize = 1_000;
 
 fn export_of(
     view: &View<'_>,
@@ -77,7 +76,8 @@ fn add_records(
             OfCustomer::Applications => export.business_application = super::applications::view_of(view, id)?,
             OfCustomer::Consents => export.apps = apps_of_person(view, Person::Customer(id), now)?,
             OfCustomer::PastOrders => {
-                export.past_orders = past_orders::list(view, Some(id), None, None, MAX_PAST_ORDERS)?.items;
+                let all = each(|before, limit| past_orders::list(view, Some(id), None, before, limit));
+                export.past_orders = all.collect::<Result<_, _>>()?;
             }
             OfCustomer::Sessions => {
                 // No session of the customer sends this request.

@@ -8,9 +8,6 @@ use shop::user::customer;
 use shopnode_gateway::{Call, CommandResult, Problem};
 use storage::{Fault, Read, Span, View};
 
-/// The number of a customer's newest orders whose documents are read.
-const MAX_ORDERS: usize = 1_000;
-
 /// An erasure that is done.
 #[derive(Debug)]
 pub struct Erased {
@@ -30,7 +27,7 @@ pub async fn invoices_kept_until(
 ) -> Result<Option<Date>, Problem> {
     let found = call.read(move |view| {
         for id in customers {
-            orders.extend(newest_orders(view, id)?);
+            orders.extend(customer_orders(view, id)?);
         }
         let mut last = None;
         for order in orders {
@@ -44,17 +41,12 @@ pub async fn invoices_kept_until(
 }
 
 /// Returns orders that the customer's client has placed, and those that staff have placed.
-pub(crate) fn newest_orders(view: &View<'_>, id: CustomerId) -> Result<Vec<OrderId>, Fault> {
-    customer_orders(view, id, MAX_ORDERS)
-}
-
-/// As [`newest_orders`], with up to `most` of each kind.
-pub(crate) fn customer_orders(view: &View<'_>, id: CustomerId, most: usize) -> Result<Vec<OrderId>, Fault> {
+pub(crate) fn customer_orders(view: &View<'_>, id: CustomerId) -> Result<Vec<OrderId>, Fault> {
     let owner = customer(view, id, None)?.and_then(|found| found.owner);
     let mut orders = Vec::new();
     for placer in std::iter::once(None).chain(owner.map(Some)) {
         let span = Span::<OrdersByCustomer>::prefix(&(placer, Some(id))).reversed();
-        for entry in view.scan(span).take(most) {
+        for entry in view.scan(span) {
             orders.push(entry?.0.2);
         }
     }

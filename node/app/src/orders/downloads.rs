@@ -17,7 +17,7 @@ use shopnode_gateway::{App, Call, Problem, ReadResult};
 use storage::{Fault, View};
 
 use super::{caller, order_not_found};
-use crate::invoices::retention::newest_orders;
+use crate::invoices::retention::customer_orders;
 
 /// Returns the lines that have files. Their links begin with `base`. Without it, they have none.
 ///
@@ -98,7 +98,7 @@ pub async fn paid_titles(call: &Call, customer: CustomerId) -> Result<BTreeSet<S
     let app = call.app.clone();
     let found = call.read(move |view| {
         let mut titles = BTreeSet::new();
-        for id in newest_orders(view, customer)? {
+        for id in customer_orders(view, customer)? {
             let Some(order) = queries::get(view, id)? else { continue };
             let all = downloads_of(&app, view, id, &order, None)?.into_iter();
             let paid =

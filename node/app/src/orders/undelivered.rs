@@ -21,7 +21,7 @@ pub(crate) async fn check_delivered(
 ) -> Result<(), Problem> {
     let checked = call.read(move |view| {
         for id in customers {
-            orders.extend(customer_orders(view, id, usize::MAX)?);
+            orders.extend(customer_orders(view, id)?);
         }
         for id in orders {
             if let Some(order) = queries::get(view, id)?

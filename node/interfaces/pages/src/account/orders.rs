@@ -14,7 +14,7 @@ use shop::private::Private;
 use shop::settings::settings;
 use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, UnclaimedOrderView};
 use shopnode_api_types::past_order::MyPastOrdersQuery;
-use shopnode_api_types::{Cursor, Limit};
+use shopnode_api_types::{Cursor, Limit, Page};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
 use shopnode_app::past_orders::own_past_orders;
 use shopnode_gateway::get;
@@ -29,10 +29,10 @@ use crate::response::refused_page;
 use crate::storefront::{downloads, order_link};
 
 const LIST: &str = "/account/orders";
-const MAX_PAST_ORDERS: u16 = 100;
+const PAST_ORDERS_PER_PAGE: u16 = 100;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes.page(LIST, &["cursor", "language"], get(show).post(add), Policy::customer().form())
+    routes.page(LIST, &["cursor", "past", "language"], get(show).post(add), Policy::customer().form())
 }
 
 /// The content of `account/orders.html`. One form has the fields `postal_code` and `number`, the other `order`.
@@ -43,8 +43,10 @@ struct List {
     instructions: Option<String>,
     /// The cursor of the next page.
     next: Option<Cursor>,
-    /// The newest orders from the shop's previous system. They follow the last page.
+    /// Orders from the shop's previous system. They follow the last page.
     past: Vec<PastOrder>,
+    /// The cursor of their next page.
+    next_past: Option<Cursor>,
     /// What was ordered as a guest with the customer's email address.
     unclaimed: Vec<UnclaimedOrderView>,
     form: Form,
@@ -68,9 +70,18 @@ struct Row {
     downloads: Vec<downloads::Link>,
 }
 
+/// The list in which a page begins, and where.
+enum Start {
+    Own(Option<Cursor>),
+    Past(Cursor),
+}
+
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
-    let cursor = parameter(&uri, "cursor").map(Cursor::from_text);
-    let content = list(&call, entry_texts(&call, &uri), cursor, Form::default()).await?;
+    let start = match parameter(&uri, "past") {
+        Some(cursor) => Start::Past(Cursor::from_text(cursor)),
+        None => Start::Own(parameter(&uri, "cursor").map(Cursor::from_text)),
+    };
+    let content = list(&call, entry_texts(&call, &uri), start, Form::default()).await?;
     entry_page(&call, &uri, "account/orders.html", &content)
 }
 
@@ -82,7 +93,7 @@ async fn add(call: Call, form: Form) -> Result<Response, Problem> {
         add_by_link(&call, &form).await
     };
     let Err(problem) = added else { return Ok(see_other(LIST)) };
-    let content = list(&call, call.texts(), None, form.refused(&problem)).await?;
+    let content = list(&call, call.texts(), Start::Own(None), form.refused(&problem)).await?;
     refused_page(&call, &problem, "account/orders.html", &content)
 }
 
@@ -102,8 +113,15 @@ async fn add_by_postal_code(call: &Call, form: &Form) -> Result<(), Problem> {
     claim_by_postal_code(call, ClaimInput { postal_code, number }, form.fingerprint()).await.map(drop)
 }
 
-async fn list(call: &Call, texts: Arc<Texts>, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
-    let found = own_orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
+async fn list(call: &Call, texts: Arc<Texts>, start: Start, form: Form) -> Result<List, Problem> {
+    let mut found = Page { data: Vec::new(), next_cursor: None };
+    let mut past_cursor = None;
+    match start {
+        Start::Own(cursor) => {
+            found = own_orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
+        }
+        Start::Past(cursor) => past_cursor = Some(cursor),
+    }
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
     let link = order_link(&call.app, texts.language)?;
@@ -137,8 +155,18 @@ async fn list(call: &Call, texts: Arc<Texts>, cursor: Option<Cursor>, form: Form
         Ok((rows, settings.payment_instructions.filter(|_| is_due)))
     });
     let (orders, instructions) = seen.await?.value;
-    let query = MyPastOrdersQuery { limit: Limit::new(MAX_PAST_ORDERS), cursor: None };
-    let past =
-        if found.next_cursor.is_none() { own_past_orders(call, query).await?.value.data } else { Vec::new() };
-    Ok(List { orders, instructions, next: found.next_cursor, past, unclaimed, form })
+    let mut past = Page { data: Vec::new(), next_cursor: None };
+    if found.next_cursor.is_none() {
+        let query = MyPastOrdersQuery { limit: Limit::new(PAST_ORDERS_PER_PAGE), cursor: past_cursor };
+        past = own_past_orders(call, query).await?.value;
+    }
+    Ok(List {
+        orders,
+        instructions,
+        next: found.next_cursor,
+        past: past.data,
+        next_past: past.next_cursor,
+        unclaimed,
+        form,
+    })
 }
