@@ -10,7 +10,6 @@ use crate::imports::stock_scope::required_since;
 
 /// The next ones appear as these are revoked.
 const MAX_FINDINGS: usize = 50;
-const MAX_READ: usize = 10_000;
 
 pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     let Some(since) = required_since(view)? else { return Ok(Vec::new()) };
@@ -18,13 +17,13 @@ pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> 
         created_at < since && scopes.allows(Scope::CatalogWrite) && !scopes.allows(Scope::StockWrite)
     };
     let mut exempt = Vec::new();
-    for record in view.scan::<Clients>(Span::all()).take(MAX_READ) {
+    for record in view.scan::<Clients>(Span::all()) {
         let (id, client) = record?;
         if client.revoked_at.is_none() && is_exempt(client.scopes, client.created_at) {
             exempt.push(("client", id.to_string(), client.name));
         }
     }
-    for record in view.scan::<ApiKeys>(Span::all()).take(MAX_READ) {
+    for record in view.scan::<ApiKeys>(Span::all()) {
         let (id, key) = record?;
         if key.is_valid_at(now) && is_exempt(key.scopes, key.created_at) {
             exempt.push(("key", id.to_string(), key.name));

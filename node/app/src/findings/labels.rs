@@ -10,14 +10,13 @@ use super::rules::finding;
 
 /// Longer than a full batch takes, and than a call can be in flight.
 const STUCK_MILLIS: u64 = 15 * 60 * 1_000;
-const MAX_READ: usize = 500;
 
 /// Returns one finding for each carrier, about the label that has waited longest.
 pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     let mut findings = Vec::new();
     for lane in queries::lanes(read)?.into_iter().filter(|(_, only_tracks)| !only_tracks) {
         let mut waiting = Vec::new();
-        for (_, id) in queries::queued(read, &lane, MAX_READ)? {
+        for (_, id) in queries::queued(read, &lane, usize::MAX)? {
             let Some(order) = read.get::<Orders>(&id.order())? else { continue };
             waiting
                 .extend(order.label(id).map(|it| (it.changed_at, order.number, it.connection_title.clone())));

@@ -41,8 +41,6 @@ use self::rules::backups::{BACKUP_AGE_MS, Backups, FailedBackup, of_review, on_t
 use self::rules::{MAX_FAILED, Messages, NEWEST, Work};
 use crate::backlog::count_backlog;
 
-/// The maximum number of jobs, newest first, that are searched for the last backup.
-const MAX_JOBS: usize = 5_000;
 /// The maximum number of messages in a queue that are searched for those that were tried in vain.
 const MAX_QUEUED: usize = 200;
 
@@ -160,7 +158,8 @@ pub(crate) fn has_recent_backup(view: &View<'_>, now: Timestamp) -> Result<bool,
 fn backups(view: &View<'_>) -> Result<Backups, Fault> {
     let founded = cluster::nodes(view)?.iter().map(|(_, node)| node.joined_at).min();
     let mut backups = Backups { founded, last: None, failed: None };
-    for entry in view.scan::<Jobs>(Span::all().reversed()).take(MAX_JOBS) {
+    // Finished jobs are removed after a month.
+    for entry in view.scan::<Jobs>(Span::all().reversed()) {
         let (_, job) = entry?;
         match job.status {
             _ if job.kind != JobKind::Backup => {}

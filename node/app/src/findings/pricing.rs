@@ -8,8 +8,6 @@ use shop::version::GUEST_LIMITS_SINCE;
 use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, Read, Span, View};
 
-/// The maximum number of promotions that are examined.
-pub(super) const MAX_PROMOTIONS: usize = 5_000;
 /// A new shop passes through all versions within this time.
 const FOUNDING_MS: u64 = 60_000;
 /// How long after the finalization the owners are still asked about guests.
@@ -56,7 +54,7 @@ pub fn promotion_open_to_guests(
         }
         when = "since the upgrade";
     }
-    for entry in view.scan::<Promotions>(Span::all()).take(MAX_PROMOTIONS) {
+    for entry in view.scan::<Promotions>(Span::all()) {
         let (name, promotion) = entry?;
         if promotion.is_unlimited_for_guests(now) {
             let cause = format!(

@@ -11,7 +11,7 @@ use shopnode_api_types::cluster::FindingView;
 use shopnode_api_types::storefront::redirect_key;
 use storage::{Fault, Read, Span, View};
 
-use super::pricing::{MAX_PROMOTIONS, finding};
+use super::pricing::finding;
 
 /// Returns the first such promotion, area and link.
 pub(super) fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
@@ -21,7 +21,7 @@ pub(super) fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, 
     };
     let mut findings = Vec::new();
     let shipping = view.get::<Shipping>(&())?.unwrap_or_default();
-    for entry in view.scan::<Promotions>(Span::all()).take(MAX_PROMOTIONS) {
+    for entry in view.scan::<Promotions>(Span::all()) {
         let (name, promotion) = entry?;
         if !promotion.paused
             && promotion.until.is_none_or(|until| now < until)

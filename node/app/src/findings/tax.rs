@@ -155,8 +155,9 @@ fn problem(problem: &TaxProblem) -> FindingView {
 }
 
 fn waiting(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<FindingView>, Fault> {
-    let mut calls = read.scan::<TaxCalls>(Span::all()).take(MAX_COUNTED).collect::<Result<Vec<_>, _>>()?;
-    calls.retain(|(_, call)| now.since(call.created_at) > DUE_MS);
+    let all = read.scan::<TaxCalls>(Span::all());
+    let late = all.filter(|entry| !matches!(entry, Ok((_, call)) if now.since(call.created_at) <= DUE_MS));
+    let calls = late.take(MAX_COUNTED).collect::<Result<Vec<_>, _>>()?;
     let Some((id, oldest)) = calls.iter().min_by_key(|(_, call)| call.created_at) else { return Ok(None) };
     let cause = format!(
         "sales or refunds have not been recorded in Stripe Tax; orders affected: at least {}, the oldest is {}: {}",

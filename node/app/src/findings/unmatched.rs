@@ -11,7 +11,6 @@ use super::rules::{finding, in_log};
 
 /// The next ones appear as these are resolved.
 const MAX_FINDINGS: usize = 50;
-const MAX_READ: usize = 10_000;
 
 /// `processors` are those that the shop is connected to.
 pub fn find(view: &View<'_>, processors: &[Provider], now: Timestamp) -> Result<Vec<FindingView>, Fault> {
@@ -26,7 +25,7 @@ pub fn find(view: &View<'_>, processors: &[Provider], now: Timestamp) -> Result<
             findings.push(FindingView { subject: Some(name), since: Some(open.due_at), ..found });
         }
     }
-    for record in view.scan::<UnmatchedObjects>(Span::all()).take(MAX_READ) {
+    for record in view.scan::<UnmatchedObjects>(Span::all()) {
         let (id, object) = record?;
         if findings.len() == MAX_FINDINGS {
             break;
