@@ -18,8 +18,6 @@ use shopnode_api_types::{HasName, Reference};
 use shopnode_gateway::{App, Call, Problem};
 use storage::{Fault, Read, Span, View};
 
-/// The maximum number of clients or keys that are searched for a name: they have no index.
-const MAX_SCANNED: usize = 10_000;
 /// The maximum number of ids that an error lists.
 const MAX_LISTED: usize = 10;
 
@@ -215,11 +213,7 @@ fn by_name<Id, Record>(
 ) -> Result<Vec<Id>, Fault> {
     let mut active = Vec::new();
     let mut revoked = Vec::new();
-    for (count, record) in records.enumerate() {
-        if count == MAX_SCANNED {
-            // A later record might have the name too.
-            return Ok(Vec::new());
-        }
+    for record in records {
         let (id, record) = record?;
         match name_and_is_revoked(&record) {
             (stored, false) if is_same(stored, name) => active.push(id),
@@ -247,5 +241,16 @@ impl Nameable for NodeId {
 
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         by_name(cluster::nodes(view)?.into_iter().map(Ok), name, |node| (&node.name, !node.is_member()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::by_name;
+
+    #[test]
+    fn a_name_is_found_among_any_number_of_records() {
+        let records = (0..=10_000).map(|id| Ok((id, if id == 10_000 { "Till" } else { "Other" })));
+        assert_eq!(by_name(records, "till", |name| (*name, false)).unwrap(), [10_000]);
     }
 }
