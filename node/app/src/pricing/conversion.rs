@@ -24,7 +24,6 @@ use storage::{Read, Span};
 
 const MAX_COUNTED_PAGES: usize = 200;
 const MAX_LISTED_PRODUCTS: usize = 10;
-const MAX_PROMOTIONS: usize = 5_000;
 /// One write to the log serves many commands.
 const MAX_IN_FLIGHT: usize = 16;
 
@@ -40,7 +39,7 @@ async fn rules(call: &Call) -> Result<ReadResult<Rules>, Problem> {
     let now = call.app.clock.now();
     let read = call.read(move |view| {
         let mut promotions = Vec::new();
-        for entry in view.scan::<Promotions>(Span::all()).take(MAX_PROMOTIONS) {
+        for entry in view.scan::<Promotions>(Span::all()) {
             promotions.extend(Some(entry?.1).filter(|it| it.until.is_none_or(|until| now < until)));
         }
         Ok(Rules {

@@ -23,7 +23,6 @@ use crate::kit::{Form, Page, Screen, done};
 
 /// The most rates in the form. A table by postal code has thousands.
 const MAX_SHOWN: usize = 300;
-const MAX_CATEGORIES: usize = 50;
 
 async fn stored(call: &Call) -> Result<Option<TaxTable>, Problem> {
     Ok(call.read(|view| Ok(view.get::<Tax>(&())?)).await?.value)
@@ -35,7 +34,7 @@ async fn offered_categories(call: &Call, table: Option<&TaxTable>) -> Result<BTr
     categories.retain(|category| !matches!(category.as_str(), "zero" | "exempt"));
     categories.extend(table.into_iter().flat_map(TaxTable::categories));
     categories.extend(["books", "food"].into_iter().filter_map(|name| name.parse::<Slug>().ok()));
-    Ok(categories.into_iter().take(MAX_CATEGORIES).collect())
+    Ok(categories)
 }
 
 async fn missing_rates(call: &Call, table: Option<&TaxTable>) -> Result<Vec<Value>, Problem> {
