@@ -11,7 +11,9 @@ use storage::{Read, Span, Table, View};
 
 use crate::names::{Place, resolve};
 
-/// The most labels that one request reads. A filtered page may thus be short, and still have a cursor.
+/// How long a batch can get labels: its request can be repeated for seven days.
+const BATCH_MILLIS: u64 = 8 * 24 * 60 * 60 * 1_000;
+/// The most labels that one page of the newest reads. A filtered page may thus be short, and still have a cursor.
 const MAX_READ: usize = 2_000;
 
 /// Returns the id of a new batch. Its time says where to search for the labels, and is that of the newest label so far,
@@ -61,13 +63,7 @@ pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<P
                 .unwrap_or_default()));
         }
         if let Some(batch) = batch {
-            let first = (batch.created_at(), LabelId([0; 16]));
-            let mut labels = Vec::new();
-            for entry in view.scan::<LabelsByTime>(Span::from(&first)).take(MAX_READ) {
-                labels.push(view_of(view, entry?.0.1)?);
-            }
-            labels.sort_by_key(|label| label.order_number);
-            return Ok(cut(labels));
+            return Ok(cut(of_batch(view, batch)?));
         }
         let limit = query.limit.unwrap_or_default();
         if query.needs_attention == Some(true) {
@@ -77,6 +73,24 @@ pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<P
         }
     })
     .await
+}
+
+/// Returns the labels of a batch, by the numbers of their orders.
+fn of_batch(view: &View<'_>, batch: RequestId) -> Result<Vec<LabelView>, Problem> {
+    let name = batch.to_string();
+    let since = batch.created_at();
+    let mut until = None;
+    let mut labels = Vec::new();
+    for entry in view.scan::<LabelsByTime>(Span::from(&(since, LabelId([0; 16])))) {
+        let ((at, id), _) = entry?;
+        // The batch began with the first label after its time, which may be much later.
+        if at > since && at > *until.get_or_insert(at.plus_millis(BATCH_MILLIS)) {
+            break;
+        }
+        labels.extend(Some(view_of(view, id)?).filter(|label| label.batch.as_ref() == Some(&name)));
+    }
+    labels.sort_by_key(|label| label.order_number);
+    Ok(labels)
 }
 
 fn newest<Index: Table<Key = (Timestamp, LabelId)>>(

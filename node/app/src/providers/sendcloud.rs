@@ -14,9 +14,6 @@ use super::connections::{begin, save, seal, unusable};
 use super::permit;
 use crate::labels::{hint, unavailable};
 
-/// How many of the newest labels are searched for one that identifies the account.
-const MAX_SEARCHED: usize = 1_000;
-
 /// Checks the keys at Sendcloud, and stores them.
 ///
 /// # Errors
@@ -56,7 +53,7 @@ async fn sees_labels(call: &Call, client: &Sendcloud, old: &Connection) -> Resul
     let name = old.name.clone();
     let account = old.account.id.clone();
     let latest = call.read(move |view| {
-        for entry in view.scan::<LabelsByTime>(Span::all().reversed()).take(MAX_SEARCHED) {
+        for entry in view.scan::<LabelsByTime>(Span::all().reversed()) {
             let ((_, id), _) = entry?;
             let Some(order) = order::queries::get(view, id.order())? else { continue };
             let label = order.label(id)?;
