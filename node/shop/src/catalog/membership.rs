@@ -8,9 +8,6 @@ use storage::{Fault, Read, ReadBytes, Span};
 use super::{Categories, CategoryDetails, Condition, Slug, Variant};
 use crate::money::{Currency, Money};
 
-/// The most categories that are read, apart from plain ones.
-const MAX_CATEGORIES: usize = 10_000;
-
 /// The categories that are not plain, each as a `T`.
 #[derive(Debug)]
 pub struct Tree<T> {
@@ -107,11 +104,20 @@ impl CategoryDetails {
 
 impl<T> Tree<T> {
     pub fn read(read: &dyn ReadBytes, prepare: impl Fn(CategoryDetails) -> T) -> Result<Self, Fault> {
+        Self::read_first(read, usize::MAX, prepare)
+    }
+
+    /// Reads only the first `most` by slug, as earlier active versions do.
+    pub(crate) fn read_first(
+        read: &dyn ReadBytes,
+        most: usize,
+        prepare: impl Fn(CategoryDetails) -> T,
+    ) -> Result<Self, Fault> {
         let mut tree = Tree { categories: BTreeMap::new(), children: BTreeMap::new() };
         // Plain categories do not count towards the limit, because adding one does not end the cache of promotions.
         let found = read.scan::<Categories>(Span::all());
         let found = found.filter(|entry| !matches!(entry, Ok((_, category)) if category.details.is_plain()));
-        for entry in found.take(MAX_CATEGORIES) {
+        for entry in found.take(most) {
             let (slug, category) = entry?;
             if let Some(parent) = category.details.parent.clone() {
                 tree.children.entry(parent).or_default().push(slug.clone());

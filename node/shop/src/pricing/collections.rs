@@ -14,12 +14,15 @@ use crate::inventory::queries::stock_of;
 use crate::money::Currency;
 use crate::replay;
 use crate::time::Timestamp;
-use crate::version::{SHARED_FOLDING_SINCE, WHOLE_COLLECTIONS_SINCE};
+use crate::version::{ALL_COLLECTIONS_SINCE, SHARED_FOLDING_SINCE, WHOLE_COLLECTIONS_SINCE};
 
-/// The collections for each way to fold texts, which are read on first use. Below [`WHOLE_COLLECTIONS_SINCE`] nothing may
+/// The most categories that count below [`ALL_COLLECTIONS_SINCE`], apart from plain ones.
+const EARLIER_LIMIT: usize = 10_000;
+
+/// The collections as each active version sees them, which are read on first use. Below [`WHOLE_COLLECTIONS_SINCE`] nothing may
 /// read them, because a change of a category does not end the cached rules.
 #[derive(Debug, Clone, Default)]
-pub struct LazyCollections(Arc<[OnceLock<Tree<Members>>; 2]>);
+pub struct LazyCollections(Arc<[OnceLock<Tree<Members>>; 3]>);
 
 /// What a category has besides the products that name it.
 #[derive(Debug)]
@@ -62,11 +65,15 @@ impl LazyCollections {
     }
 
     fn tree(&self, goods: &Goods<'_>) -> Result<&Tree<Members>, Fault> {
-        let cache = &self.0[usize::from(goods.is_legacy())];
+        let (cache, most) = match goods.active_version {
+            ..SHARED_FOLDING_SINCE => (&self.0[0], EARLIER_LIMIT),
+            SHARED_FOLDING_SINCE..ALL_COLLECTIONS_SINCE => (&self.0[1], EARLIER_LIMIT),
+            ALL_COLLECTIONS_SINCE.. => (&self.0[2], usize::MAX),
+        };
         if let Some(known) = cache.get() {
             return Ok(known);
         }
-        let tree = Tree::read(goods.read, |details| Members {
+        let tree = Tree::read_first(goods.read, most, |details| Members {
             rules: details.rules(|text| goods.fold(text), |label| label),
             picked: BTreeSet::from_iter(details.products),
         })?;
@@ -142,5 +149,44 @@ impl Candidate<Label> for Goods<'_> {
             }
         }
         Ok(false)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use storage::Scope;
+
+    use super::{EARLIER_LIMIT, Goods, LazyCollections};
+    use crate::catalog::fixtures::{create, tea};
+    use crate::catalog::{Categories, Category, CategoryDetails, Slug};
+    use crate::money::Currency;
+    use crate::testing::{Harness, STORE};
+    use crate::version::ALL_COLLECTIONS_SINCE;
+
+    #[test]
+    fn categories_beyond_the_earlier_limit_count_once_the_version_is_raised() {
+        let mut harness = Harness::new();
+        let (id, product) = create(&mut harness, tea("green", "TEA-1"));
+        let now = harness.now();
+        let details = Box::new(CategoryDetails { products: vec![id], ..CategoryDetails::default() });
+        let category =
+            Category { title: "Shelf".into(), created_at: now, updated_at: now, revision: 1, details };
+        let slug = |number: usize| format!("shelf-{number:05}").parse::<Slug>().unwrap();
+        let mut tx = harness.store.begin();
+        tx.set_scope(Scope(STORE));
+        for number in 0..=EARLIER_LIMIT {
+            tx.set_savepoint();
+            tx.put::<Categories>(&slug(number), &category).unwrap();
+            tx.release_savepoint();
+        }
+        let collections = LazyCollections::default();
+        let has = |number, active_version| {
+            let goods =
+                Goods { read: &tx, id, product: &product, currency: Currency::EUR, now, active_version };
+            collections.has(&slug(number), &goods).unwrap()
+        };
+        assert!(has(EARLIER_LIMIT - 1, ALL_COLLECTIONS_SINCE - 1));
+        assert!(!has(EARLIER_LIMIT, ALL_COLLECTIONS_SINCE - 1));
+        assert!(has(EARLIER_LIMIT, ALL_COLLECTIONS_SINCE));
     }
 }
