@@ -33,13 +33,13 @@ pub async fn list_articles(
     let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let now = call.app.clock.now();
     let seen = call.read(move |view| {
-        let matching =
-            article_listings(view, after.as_ref())?.into_iter().filter(|((time, (blog, _)), listing)| {
-                (audience == Audience::Staff || listing.is_visible(*time, now))
-                    && query.blog.as_ref().is_none_or(|wanted| wanted == blog)
-                    && query.tag.as_ref().is_none_or(|wanted| has_tag(&listing.tags, wanted))
-            });
-        let found = Found::of(matching.map(Ok), query.limit.unwrap_or_default().get())?;
+        let matching = article_listings(view, after).filter(|entry| {
+            let Ok(((time, (blog, _)), listing)) = entry else { return true };
+            (audience == Audience::Staff || listing.is_visible(*time, now))
+                && query.blog.as_ref().is_none_or(|wanted| wanted == blog)
+                && query.tag.as_ref().is_none_or(|wanted| has_tag(&listing.tags, wanted))
+        });
+        let found = Found::of(matching, query.limit.unwrap_or_default().get())?;
         let mut items = Vec::new();
         for ((_, key), _) in found.items {
             items.extend(article(view, &key)?.map(|article| ArticleSummary::of(key, article, now)));

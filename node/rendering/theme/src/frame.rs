@@ -1,6 +1,6 @@
 //! What every page and email shows of the shop. It has no data of the visitor, so pages made from it can be cached.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -8,8 +8,8 @@ use shop::catalog::{Category, Outline, OutlineCache, Slug, Translation, image_si
 use shop::ids::OrderId;
 use shop::settings::{Hidden, Settings};
 use shop::storefront::{
-    Access, ArticlesByTime, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages,
-    StorefrontSettings, SubmenuItem, WithdrawalFunction, edited_texts,
+    Access, Articles, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages,
+    StorefrontSettings, SubmenuItem, WithdrawalFunction, blogs, edited_texts,
 };
 use shop::subscriber::Forms;
 use shop::{Currency, Timestamp};
@@ -24,9 +24,8 @@ use crate::{Accent, Prepared, TemplateValues, address};
 /// The most collections in a menu that the merchant has not written, and the most links below each.
 const MENU_COLLECTIONS: usize = 6;
 const MENU_LINKS: usize = 12;
-/// The most blogs in that menu, and the newest articles among which they are looked for.
+/// The most blogs in that menu.
 const MENU_BLOGS: usize = 3;
-const MENU_ARTICLES: usize = 200;
 
 /// The language and currency that a visitor asks for. The shop's own apply where it does not offer them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -264,23 +263,41 @@ impl Frame {
         if !storefront.menus.main.is_empty() {
             return Ok(self);
         }
-        let mut blogs = BTreeSet::new();
-        for entry in read.scan(Span::<ArticlesByTime>::all().reversed()).take(MENU_ARTICLES) {
-            let ((time, (blog, _)), listing) = entry?;
-            if listing.is_visible(time, now) {
-                blogs.insert(blog);
-            } else if !listing.hidden {
-                self.menu_changes_at = Some(time);
+        let mut shown = Vec::new();
+        for blog in blogs(read)? {
+            if shown.len() < MENU_BLOGS && self.has_visible_article(read, &blog, now)? {
+                shown.push(blog);
             }
         }
         // Templates show this link only in an empty menu.
-        if self.menu.is_empty() && !blogs.is_empty() {
+        if self.menu.is_empty() && !shown.is_empty() {
             self.menu.push(self.all_products_link());
         }
-        for blog in blogs.iter().take(MENU_BLOGS) {
+        for blog in &shown {
             self.menu.push(self.blog_link(blog));
         }
         Ok(self)
+    }
+
+    /// If the blog has none, the menu changes when its next article is due.
+    fn has_visible_article(
+        &mut self,
+        read: &dyn ReadBytes,
+        blog: &Slug,
+        now: Timestamp,
+    ) -> Result<bool, Fault> {
+        let mut changes_at = self.menu_changes_at;
+        for entry in read.scan(Span::<Articles>::prefix(blog)) {
+            let (_, article) = entry?;
+            if article.is_visible(now) {
+                return Ok(true);
+            }
+            if !article.content.hidden {
+                changes_at = changes_at.into_iter().chain([article.time()]).min();
+            }
+        }
+        self.menu_changes_at = changes_at;
+        Ok(false)
     }
 
     /// Returns the frame for use in many pages, which then share their header and footer.

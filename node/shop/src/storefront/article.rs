@@ -9,9 +9,6 @@ use crate::catalog::{Slug, Translation};
 use crate::table;
 use crate::time::Timestamp;
 
-/// The most articles that one list looks at.
-const MAX_LISTED: usize = 10_000;
-
 /// The slugs of a blog and of an article in it.
 pub type ArticleKey = (Slug, Slug);
 /// An article's place in lists.
@@ -97,11 +94,24 @@ pub fn article(read: &dyn ReadBytes, key: &ArticleKey) -> Result<Option<Article>
     read.get::<Articles>(key)
 }
 
-/// Returns the articles of all blogs, newest first.
+/// Returns the articles of all blogs, newest first. They are read as they are needed.
 pub fn article_listings(
     read: &dyn ReadBytes,
-    after: Option<&ArticlePosition>,
-) -> Result<Vec<(ArticlePosition, ArticleListing)>, Fault> {
-    let span = after.into_iter().fold(Span::<ArticlesByTime>::all().reversed(), Span::resume_after);
-    read.scan(span).take(MAX_LISTED).collect()
+    after: Option<ArticlePosition>,
+) -> impl Iterator<Item = Result<(ArticlePosition, ArticleListing), Fault>> {
+    read.scan(after.iter().fold(Span::<ArticlesByTime>::all().reversed(), Span::resume_after))
+}
+
+/// Returns the slugs of all blogs, in their order. It skips from each blog's first article to its last.
+pub fn blogs(read: &dyn ReadBytes) -> Result<Vec<Slug>, Fault> {
+    let first_key =
+        |span: Span<Articles>| read.scan(span).next().transpose().map(|found| found.map(|(key, _)| key));
+    let mut blogs = Vec::new();
+    let mut rest = Span::all();
+    while let Some(first) = first_key(rest)? {
+        let last = first_key(Span::prefix(&first.0).reversed())?.unwrap_or(first);
+        rest = Span::after(&last);
+        blogs.push(last.0);
+    }
+    Ok(blogs)
 }

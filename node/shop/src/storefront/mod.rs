@@ -19,7 +19,7 @@ mod theme;
 
 pub use article::{
     Article, ArticleContent, ArticleKey, ArticleListing, ArticlePosition, Articles, ArticlesByTime, article,
-    article_listings,
+    article_listings, blogs,
 };
 pub use commands::*;
 pub(crate) use edited_texts::execute_recording_edits;

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde_json::json;
 use shop::catalog::CreateCategory;
+use shop::storefront::{ArticleContent, PutArticle};
 
 use super::{Shop, between, has};
 
@@ -81,6 +82,20 @@ async fn the_menu_links_to_the_languages_and_to_blogs_with_a_visible_article() {
     assert!(!menu().await.contains("/blogs/"));
     shop.write_article("first", json!({"title": "C"})).await;
     has(&menu().await, &["\"/collections/goods\"", "\"/blogs/news\">News", "\"/de/products/tea\""]);
+}
+
+#[tokio::test]
+async fn a_busy_blog_does_not_push_another_out_of_the_menu() {
+    let shop = Shop::open().await;
+    let old = json!({"title": "Soup", "published_at": "2020-01-01T00:00:00Z"});
+    shop.admin("PUT /admin/v1/articles/recipes/soup", old).await;
+    for number in 0..200 {
+        let key = ("news".parse().unwrap(), format!("day-{number}").parse().unwrap());
+        let content = ArticleContent { title: "News".into(), ..ArticleContent::default() };
+        shop.harness.run(PutArticle { key, if_revision: None, content });
+    }
+    let page = shop.browser().page("/").await;
+    has(between(&page, "id=\"menu\"", "</nav>"), &["\"/blogs/news\"", "\"/blogs/recipes\""]);
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use axum::extract::Path;
 use axum::response::Response;
 use serde_json::{Value, json};
 use shop::catalog::{Slug, Translation};
-use shop::storefront::{ArticleContent, ArticleKey, article_listings};
+use shop::storefront::{ArticleContent, ArticleKey};
 use shop::user::Scope;
 use shop::{Code, detail};
 use shopnode_api_types::catalog::readable_slug;
@@ -31,8 +31,8 @@ fn key(Path((blog, slug)): &Segments) -> Result<ArticleKey, Problem> {
 
 /// Returns the slugs of the blogs, if the member may see them.
 pub async fn blogs(page: &Page) -> Result<BTreeSet<Slug>, Problem> {
-    let listed = page.call.read(|view| Ok(article_listings(view, None)?)).await?.value;
-    Ok(listed.into_iter().map(|((_, (blog, _)), _)| blog).filter(|_| page.may(Scope::CatalogRead)).collect())
+    let all = page.call.read(|view| Ok(shop::storefront::blogs(view)?)).await?.value;
+    Ok(all.into_iter().filter(|_| page.may(Scope::CatalogRead)).collect())
 }
 
 pub async fn list(page: Page) -> Result<Screen, Problem> {

@@ -62,7 +62,9 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
     all.extend(
         page.settings.checkout_fields.iter().flat_map(LineField::texts).map(|text| ("checkout", text)),
     );
-    let articles = page.call.app.read_now(|view| Ok(article_listings(view, None)?))?.value;
+    let articles =
+        page.call.app.read_now(|view| Ok(article_listings(view, None).collect::<Result<Vec<_>, _>>()?));
+    let articles = articles?.value;
     let tags =
         articles.iter().flat_map(|(_, listing)| &listing.tags).filter(|_| page.may(Scope::CatalogRead));
     all.extend(tags.map(|tag| ("blog", tag)));

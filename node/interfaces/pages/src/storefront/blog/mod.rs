@@ -45,12 +45,21 @@ fn slug(segment: &str) -> Option<Slug> {
     segment.to_lowercase().parse().ok()
 }
 
-/// Returns the visible articles of one blog or of all, newest first. A page that shows them expires when the next is due.
-fn visible(view: &View<'_>, blog: Option<&Slug>, now: Timestamp) -> Result<(Listed, Dependencies), Fault> {
+/// Returns the newest `most` visible articles of one blog or of all. A page that shows them expires when the next is due.
+fn visible(
+    view: &View<'_>,
+    blog: Option<&Slug>,
+    now: Timestamp,
+    most: usize,
+) -> Result<(Listed, Dependencies), Fault> {
     let mut listed = Vec::new();
     let mut shows = Dependencies::default();
     shows.add(ARTICLES);
-    for ((time, key), listing) in article_listings(view, None)? {
+    for entry in article_listings(view, None) {
+        let ((time, key), listing) = entry?;
+        if listed.len() == most {
+            break;
+        }
         if listing.hidden || blog.is_some_and(|blog| *blog != key.0) {
             continue;
         }
@@ -63,7 +72,7 @@ fn visible(view: &View<'_>, blog: Option<&Slug>, now: Timestamp) -> Result<(List
 type Paths = Vec<(String, Option<Timestamp>)>;
 
 pub fn paths(view: &View<'_>, now: Timestamp) -> Result<(Paths, Dependencies), Fault> {
-    let (listed, shows) = visible(view, None, now)?;
+    let (listed, shows) = visible(view, None, now, usize::MAX)?;
     let both = listed.iter().flat_map(|(key, listing)| {
         [(blog_path(&key.0), None), (article_path(key), Some(listing.updated_at))]
     });
@@ -100,7 +109,7 @@ async fn list(
     let title = visit.frame.blog_link(&blog).title;
     let reader = visit.clone();
     let found = call.read(move |view| {
-        let (mut listed, shows) = visible(view, Some(&blog), reader.now)?;
+        let (mut listed, shows) = visible(view, Some(&blog), reader.now, usize::MAX)?;
         let names = listed.iter().flat_map(|(_, listing)| &listing.tags);
         let tags = Tag::all(&reader, &blog, names, tag.as_deref());
         listed.retain(|(_, listing)| tag.as_ref().is_none_or(|tag| has_tag(&listing.tags, tag)));
@@ -146,7 +155,7 @@ pub async fn show_article(
         let Some(found) = article(view, &key)?.filter(|found| found.is_visible(reader.now)) else {
             return Ok(None);
         };
-        let (listed, shows) = visible(view, Some(&key.0), reader.now)?;
+        let (listed, shows) = visible(view, Some(&key.0), reader.now, MORE_ARTICLES + 1)?;
         let others = listed.iter().map(|(other, _)| other).filter(|other| **other != key).take(MORE_ARTICLES);
         Ok(Some((Entry::of(&reader, view, &key, found)?, Entry::all(&reader, view, others)?, shows)))
     });
