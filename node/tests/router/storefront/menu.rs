@@ -52,6 +52,9 @@ async fn the_last_of_thousands_of_collections_is_shown_and_offered() {
     has(between(&page, "<main", "</main>"), &["\"/collections/yarn\""]);
     let page = shop.browser().page("/collections/all").await;
     assert!(page.matches("\"/collections/shelf-").count() < 200);
+    has(&shop.browser().page("/sitemap.xml").await, &["sitemap-pages.xml?page=2"]);
+    has(&shop.browser().page("/sitemap-pages.xml?page=2").await, &["collections/yarn"]);
+    assert_eq!(shop.browser().get("/sitemap-pages.xml?page=3").await.status, 404);
     let form = shop.harness.admin("GET /console/products/new", &[], "").await.text;
     assert!(form.contains("value=\"yarn\""));
 }

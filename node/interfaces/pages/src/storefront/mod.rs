@@ -57,7 +57,7 @@ pub fn routes(routes: Routes) -> Routes {
         .page("/robots.txt", &[], get(sitemap::robots), public)
         .page("/cookie-consent", &[], post(tags::choose), Policy::open().form())
         .page("/sitemap.xml", &[], get(sitemap::index), public)
-        .page("/sitemap-pages.xml", &[], get(sitemap::pages), public)
+        .page("/sitemap-pages.xml", &["page"], get(sitemap::pages), public)
         .page("/sitemap-products.xml", &[], get(sitemap::products), public)
         .page("/assets/theme/{version}/{*name}", &[], get(assets::show), public)
         .storefront(translated, content::unmatched)

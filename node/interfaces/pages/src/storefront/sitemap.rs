@@ -13,9 +13,10 @@ use shopnode_gateway::{Call, Problem};
 use shopnode_theme::format::{Escaped, encoded};
 use storage::{Fault, Read, Span, View};
 
+use super::blog::{self, Paths};
+use super::content;
 use super::product::published;
 use super::visit::{Dependencies, Visit, no_route, with_media};
-use super::{blog, content};
 use crate::form::parameter;
 use crate::response::html;
 
@@ -24,6 +25,8 @@ pub const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
 const NAMESPACE: &str = r#"xmlns="http://www.sitemaps.org/schemas/sitemap/0.9""#;
 /// The products in one file. It stays small enough for the cache.
 const FILE_PRODUCTS: usize = 500;
+/// The other paths in one file. In 20 languages they stay within the protocol's limit.
+const FILE_PATHS: usize = 2_000;
 /// The protocol's limit for an index, and for the addresses in a file.
 const MAX_ENTRIES: usize = 50_000;
 
@@ -63,7 +66,11 @@ pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response
 }
 
 pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
+    let (paths, shows) = other_paths(&visit, &call).await?;
     let mut files = vec!["/sitemap-pages.xml".to_owned()];
+    files.extend(
+        (2..=paths.len().div_ceil(FILE_PATHS)).map(|number| format!("/sitemap-pages.xml?page={number}")),
+    );
     let mut from = Some(ProductId([0; 16]));
     while let Some(start) = from.filter(|_| files.len() < MAX_ENTRIES && !visit.hides_products()) {
         let ids = call.read(move |view| Ok(published_ids(view, start, FILE_PRODUCTS + 1)?)).await?.value;
@@ -75,20 +82,28 @@ pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
     Ok(respond(
         &visit,
         format!("<sitemapindex {NAMESPACE}>\n{}</sitemapindex>\n", entries.collect::<String>()),
-        Dependencies::default(),
+        shows,
     ))
 }
 
-pub async fn pages(visit: Visit, call: Call) -> Result<Response, Problem> {
+pub async fn pages(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
+    let number = parameter(&uri, "page").and_then(|text| text.parse::<usize>().ok()).unwrap_or(1);
+    let (paths, shows) = other_paths(&visit, &call).await?;
+    let file = paths.chunks(FILE_PATHS).nth(number.saturating_sub(1)).ok_or_else(no_route)?;
+    let text = file.iter().map(|(path, updated_at)| entries(&visit, path, *updated_at, None)).collect();
+    Ok(url_set(&visit, text, shows))
+}
+
+/// Returns the paths of all that is not a product.
+async fn other_paths(visit: &Visit, call: &Call) -> Result<(Paths, Dependencies), Problem> {
     let mut paths = Vec::from(["/", "/collections", "/collections/all"].map(|path| (path.to_owned(), None)));
-    let limit = MAX_ENTRIES / visit.frame.languages.len() - MAX_LIMIT;
     let mut category = Some(None);
     let mut page = Some(None);
     if visit.hides_products() {
         paths.truncate(1);
         category = None;
     }
-    while let Some(after) = category.filter(|_| paths.len() < limit) {
+    while let Some(after) = category {
         let found = call.read(move |view| Ok(categories(view, after, MAX_LIMIT)?)).await?.value;
         let others = found.items.iter().filter(|(slug, category)| {
             slug.as_str() != "all" && !shop::replay::is_stand_in(slug, &category.details)
@@ -96,7 +111,7 @@ pub async fn pages(visit: Visit, call: Call) -> Result<Response, Problem> {
         paths.extend(others.map(|(slug, _)| (format!("/collections/{}", encoded(slug.as_str())), None)));
         category = found.next.map(Some);
     }
-    while let Some(after) = page.filter(|_| paths.len() < limit) {
+    while let Some(after) = page {
         let found = call.read(move |view| Ok(shop::storefront::pages(view, after, MAX_LIMIT)?)).await?.value;
         let shown = found.items.iter().filter(|(_, page)| !page.content.hidden);
         paths.extend(shown.map(|(slug, page)| (content::path(slug), Some(page.updated_at))));
@@ -104,12 +119,8 @@ pub async fn pages(visit: Visit, call: Call) -> Result<Response, Problem> {
     }
     let now = visit.now;
     let (articles, shows) = call.read(move |view| Ok(blog::paths(view, now)?)).await?.value;
-    paths.extend(articles.into_iter().take(limit.saturating_sub(paths.len())));
-    Ok(url_set(
-        &visit,
-        paths.iter().map(|(path, updated_at)| entries(&visit, path, *updated_at, None)).collect(),
-        shows,
-    ))
+    paths.extend(articles);
+    Ok((paths, shows))
 }
 
 pub async fn products(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {

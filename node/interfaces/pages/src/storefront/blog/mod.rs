@@ -69,7 +69,7 @@ fn visible(
 }
 
 /// The paths for the sitemap, each with the time of its last change.
-type Paths = Vec<(String, Option<Timestamp>)>;
+pub type Paths = Vec<(String, Option<Timestamp>)>;
 
 pub fn paths(view: &View<'_>, now: Timestamp) -> Result<(Paths, Dependencies), Fault> {
     let (listed, shows) = visible(view, None, now, usize::MAX)?;
