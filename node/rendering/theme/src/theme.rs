@@ -42,6 +42,7 @@ static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
             files_without_fields: Vec::new(),
             lacks_waiver: false,
             lacks_pickup_points: false,
+            lacks_pager: false,
         }
     }))
 });
@@ -66,6 +67,8 @@ pub struct Theme {
     pub lacks_waiver: bool,
     /// Whether it has its own checkout without the list of pickup points.
     pub lacks_pickup_points: bool,
+    /// Whether it has its own list of collections without links to further pages.
+    pub lacks_pager: bool,
 }
 
 /// Returns whether the theme has its own copy of a page, and neither that nor one of the theme's parts mentions `value`.
@@ -106,6 +109,7 @@ impl Theme {
         let files_without_design = warnings::files_without_design(|path| own.get(path).map(Vec::as_slice));
         let files_without_fields = files_without_fields(&own);
         let lacks_pickup_points = lacks(&own, "pages/checkout.html", "pickup_points");
+        let lacks_pager = lacks(&own, "pages/collections.html", "page.pager");
         let lacks_waiver = lacks(&own, "pages/checkout.html", "waiver");
         let kind_of = |path: &String| Some(path.strip_prefix("sections/")?.rsplit_once('.')?.0.to_owned());
         let own_sections = BTreeSet::from_iter(own.keys().filter_map(kind_of));
@@ -160,6 +164,7 @@ impl Theme {
             files_without_fields,
             lacks_waiver,
             lacks_pickup_points,
+            lacks_pager,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
         })
     }

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde_json::json;
 use shop::catalog::CreateCategory;
-use shop::storefront::{ArticleContent, PutArticle};
+use shop::storefront::{ArticleContent, PublishTheme, PutArticle};
 
 use super::{Shop, between, has};
 
@@ -31,6 +31,14 @@ async fn every_collection_is_reachable_from_the_menu() {
     has(&listed, &Vec::from_iter(links.iter().map(String::as_str)));
     assert_eq!(listed.matches("\"/collections/shelf-").count(), 100);
     assert_eq!(shop.browser().get("/collections?page=4").await.status, 404);
+    let second = shop.browser().page("/collections?page=2").await;
+    has(&second, &["<title>Collections, page 2", "href=\"/collections\" rel=\"prev\""]);
+    assert!(!between(&second, "cards tiles", "</ul>").contains("?page="), "{second}");
+
+    let own = "{% for tile in page.collections %}{{ tile.link.url }} {% endfor %}";
+    let number = shop.push(&[("pages/collections.html", own)]);
+    shop.harness.run(PublishTheme { number: Some(number) });
+    has(&shop.browser().page("/collections").await, &["/collections?page=2"]);
 }
 
 fn add_shelves(shop: &Shop, numbers: RangeInclusive<u32>) {

@@ -9,6 +9,7 @@ use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
 use shopnode_cluster::replica::changes::PRODUCTS;
 use shopnode_gateway::{Call, Problem};
+use shopnode_languages::fill;
 use shopnode_theme::{Image, MenuLink, TemplateValues};
 use storage::{Fault, View};
 
@@ -16,6 +17,7 @@ use super::card::newest;
 use super::content::not_found;
 use super::list::Listing;
 use super::offer::stored_image;
+use super::pager::Pager;
 use super::product::published;
 use super::sections::Sections;
 use super::structured;
@@ -43,6 +45,7 @@ pub struct Tile {
 struct CollectionsPage {
     head: Head,
     collections: Vec<Tile>,
+    pager: Pager,
 }
 
 pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
@@ -61,8 +64,8 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
 
 pub async fn collections(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
     let number = parameter(&uri, "page").and_then(|text| text.parse::<u16>().ok());
-    let number = usize::from(number.unwrap_or(1).max(1));
-    let end = number * COLLECTIONS_PER_PAGE;
+    let number = number.unwrap_or(1).max(1);
+    let end = usize::from(number) * COLLECTIONS_PER_PAGE;
     let app = call.app.clone();
     let read = call.read(move |view| {
         let outline = app.outline.get(view)?;
@@ -75,17 +78,25 @@ pub async fn collections(visit: Visit, call: Call, uri: Uri) -> Result<Response,
     let mut shows = Dependencies::default();
     shows.add(PRODUCTS);
     let mut collections = tiles(&visit, &call, found, &mut shows).await?;
-    // A tile, because every theme shows those.
-    if end < count {
-        let url = Some(visit.frame.link(&page_path(number + 1)));
-        let link = MenuLink { title: visit.text("list", "next"), url, links: Vec::new() };
+    let last = count.div_ceil(COLLECTIONS_PER_PAGE) as u32;
+    let pager = Pager::of(number.into(), last, |number| visit.frame.link(&page_path(number)));
+    // Such a theme shows only tiles.
+    if visit.theme.lacks_pager && pager.next.is_some() {
+        let link = MenuLink { title: visit.text("list", "next"), url: pager.next.clone(), links: Vec::new() };
         collections.push(Tile { link, image: None });
     }
-    let head = Head { is_indexed: true, ..visit.head(&page_path(number)) };
-    visit.public("pages/collections.html", &CollectionsPage { head, collections }, shows)
+    let title = (number > 1).then(|| numbered_title(&visit, number));
+    let head = Head { title, is_indexed: true, ..visit.head(&page_path(number.into())) };
+    visit.public("pages/collections.html", &CollectionsPage { head, collections, pager }, shows)
 }
 
-fn page_path(number: usize) -> String {
+fn numbered_title(visit: &Visit, number: u16) -> String {
+    let title = visit.text("home", "collections");
+    let number = number.to_string();
+    fill(&visit.text("list", "numbered"), &[("title", title.as_str()), ("number", number.as_str())])
+}
+
+fn page_path(number: u32) -> String {
     if number == 1 { "/collections".to_owned() } else { format!("/collections?page={number}") }
 }
 

@@ -28,6 +28,7 @@ mod list;
 mod matching;
 mod offer;
 mod order;
+mod pager;
 mod payment;
 mod product;
 mod quantities;

@@ -11,6 +11,7 @@ use shopnode_theme::format::encoded;
 use super::Listing;
 use crate::storefront::fields;
 use crate::storefront::offer::Swatch;
+use crate::storefront::pager::{PageLink, Pager};
 use crate::storefront::summary::is_tax_adjusted;
 use crate::storefront::visit::Visit;
 
@@ -190,15 +191,6 @@ struct Chip {
     url: String,
 }
 
-#[derive(Serialize)]
-struct PageLink {
-    number: u32,
-    url: String,
-    is_current: bool,
-    /// Whether pages are left out before this one.
-    follows_gap: bool,
-}
-
 impl Filters {
     pub fn of(visit: &Visit, choices: &Choices, listing: &Listing) -> Filters {
         let link = |page, keep: &dyn Fn(&str, &str) -> bool| visit.frame.link(&choices.with(page, keep));
@@ -238,18 +230,8 @@ impl Filters {
             let is_wrong = typed.is_some() && choices.price(name).is_none();
             PriceField { name, value: typed.unwrap_or_default().to_owned(), limit, is_wrong }
         };
-        let current = choices.page;
         let last = listing.count.div_ceil(PAGE_SIZE.into()).min(MAX_PAGE.into()) as u32;
-        let page = |number: u32| (1..=last).contains(&number).then(|| link(number, &|_, _| true));
-        let is_shown = |number: u32| number <= 1 || number == last || number.abs_diff(current) <= 1;
-        let page_link = |number| {
-            Some(PageLink {
-                number,
-                url: page(number)?,
-                is_current: number == current,
-                follows_gap: !is_shown(number - 1),
-            })
-        };
+        let pager = Pager::of(choices.page, last, |number| link(number, &|_, _| true));
         Filters {
             action: visit.frame.link(&choices.path),
             reset: link(1, &|name, _| name == "q"),
@@ -257,9 +239,9 @@ impl Filters {
             sorts: sorts(visit),
             prices: PRICES.into_iter().zip(limits).filter(|_| filters_prices(visit)).map(price).collect(),
             chips: choices.pairs.iter().filter_map(chip).collect(),
-            pages: (1..=last).filter(|number| last > 1 && is_shown(*number)).filter_map(page_link).collect(),
-            previous: page(current - 1),
-            next: page(current + 1),
+            pages: pager.pages,
+            previous: pager.previous,
+            next: pager.next,
             groups,
         }
     }
