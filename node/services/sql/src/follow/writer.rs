@@ -10,6 +10,7 @@ use storage::Raw;
 
 use super::hashes;
 use super::position::Position;
+use crate::lists::sale_counts;
 use crate::record::{Record, Statements, are_same};
 use crate::reports::{daily, stock_values};
 use crate::schema::{self, Row, Table};
@@ -47,6 +48,7 @@ type FullText = BTreeMap<(&'static str, i64), (Vec<Row>, Age)>;
 struct Changes {
     search: derived::Changes,
     stock: stock_values::Changes,
+    sales: sale_counts::Changes,
     sums: Option<daily::Changes>,
 }
 
@@ -125,6 +127,7 @@ impl Writer {
         self.db.execute_batch(&EXTRA.concat())?;
         derived::fill(&self.db)?;
         stock_values::fill(&self.db)?;
+        sale_counts::fill(&self.db)?;
         // There is no journal yet, so a power cut could otherwise keep the position and lose rows.
         self.flush()?;
         let values = params![layout(), position.index, position.newest, position.digest];
@@ -191,6 +194,7 @@ impl Writer {
             Age::Stored => Some(Changes {
                 search: derived::Changes::default(),
                 stock: stock_values::Changes::default(),
+                sales: sale_counts::Changes::default(),
                 sums: daily::Changes::new(&self.db)?,
             }),
         };
@@ -204,9 +208,10 @@ impl Writer {
             }
         }
         self.write_full_text(full_text)?;
-        let Some(Changes { search, stock, sums }) = changes else { return Ok(()) };
+        let Some(Changes { search, stock, sales, sums }) = changes else { return Ok(()) };
         search.apply(&self.db)?;
         stock.apply(&self.db)?;
+        sales.apply(&self.db)?;
         sums.map_or(Ok(()), |mut sums| sums.apply(&self.db))
     }
 
@@ -254,6 +259,7 @@ impl Writer {
             if let Some(changes) = changes {
                 changes.search.note(table, &stored, &rows);
                 changes.stock.note(table, &stored, &rows);
+                changes.sales.note(table, &stored, &rows);
                 changes.sums.iter_mut().try_for_each(|sums| sums.note(table, &stored, &rows))?;
             }
             if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {

@@ -9,6 +9,7 @@ pub(crate) mod held;
 mod orders;
 mod plan;
 mod products;
+pub(crate) mod sale_counts;
 pub(crate) mod sales;
 mod search;
 pub(crate) mod sold_out;

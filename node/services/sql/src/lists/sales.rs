@@ -23,7 +23,7 @@ table! {
         name: "admin_sales",
         owner: &["product_id"],
         key: &["list", "starts", "ends", "product_id", "currency"],
-        indexes: &["(product_id)"],
+        indexes: &["(product_id)", "(list, starts, ends, currency, lowest)", "(list, starts, ends, currency, highest)"],
     }
     fn add_sale(id: ProductId, key: (&Slug, i64, i64, Currency), range: (i64, i64)) {
         list TEXT = key.0,
@@ -88,8 +88,8 @@ pub fn sales(db: &Connection, query: &SalesQuery) -> Result<Vec<Sale>, Error> {
         Some(PromotionState::Paused) => return Ok(Vec::new()),
     };
     let mut select = db.prepare(&format!(
-        "SELECT list, starts, ends, count(DISTINCT product_id) FROM admin_sales WHERE instr(list, ?) > 0 AND {has_state}
-         GROUP BY list, starts, ends ORDER BY list, starts, ends LIMIT ?"
+        "SELECT list, starts, ends, products FROM admin_sale_counts WHERE instr(list, ?) > 0 AND {has_state}
+         ORDER BY list, starts, ends LIMIT ?"
     ))?;
     let mut rows = select.query(params![query.name, query.most_sales.cell()])?;
     let mut found = Vec::new();
@@ -107,16 +107,18 @@ fn sale(
     (list, starts, ends): (Slug, i64, i64),
     product_count: u64,
 ) -> Result<Sale, Error> {
-    const OF_SALE: &str = "FROM admin_sales WHERE list = ? AND starts = ? AND ends = ?";
+    const OF_SALE: &str = "FROM admin_sales WHERE list = ?1 AND starts = ?2 AND ends = ?3";
+    // Each subquery reads one entry of an index.
     let select = format!(
-        "SELECT currency, min(lowest), max(highest) {OF_SALE} GROUP BY currency ORDER BY currency != ?, currency LIMIT 1"
+        "SELECT chosen, (SELECT min(lowest) {OF_SALE} AND currency = chosen), (SELECT max(highest) {OF_SALE} AND currency = chosen)
+         FROM (SELECT coalesce((SELECT currency {OF_SALE} AND currency = ?4), (SELECT min(currency) {OF_SALE})) AS chosen)"
     );
     let (currency, lowest, highest): (Value, i64, i64) = db
         .prepare_cached(&select)?
         .query_one(params![list.as_str(), starts, ends, query.currency.as_str()], |row| {
             Ok((row.get(0)?, row.get(1)?, row.get(2)?))
         })?;
-    let select = format!("SELECT DISTINCT product_id {OF_SALE} ORDER BY product_id LIMIT ?");
+    let select = format!("SELECT DISTINCT product_id {OF_SALE} ORDER BY product_id LIMIT ?4");
     let mut select = db.prepare_cached(&select)?;
     let mut rows = select.query(params![list.as_str(), starts, ends, query.most_products.cell()])?;
     let mut products: Vec<ProductId> = Vec::new();

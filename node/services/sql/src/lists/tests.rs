@@ -502,3 +502,32 @@ async fn a_sale_has_all_its_products_and_the_range_of_their_prices() {
     assert_eq!((all[0].product_count, all[0].products.len()), (2, 1));
     assert_eq!(Vec::from_iter(scheduled.iter().map(|sale| sale.from)), [Some(now.plus_millis(3_600_000))]);
 }
+
+#[tokio::test]
+async fn the_count_of_a_sale_follows_its_products() {
+    async fn counts(bench: &Bench) -> Vec<u64> {
+        let now = bench.desk.harness.now();
+        let currency = shop::Currency::EUR;
+        let query =
+            SalesQuery { name: String::new(), state: None, now, currency, most_sales: 9, most_products: 1 };
+        let found = bench.read(move |db| sales(db, &query)).await.unwrap();
+        found.iter().map(|sale| sale.product_count).collect()
+    }
+
+    let mut bench = Bench::new();
+    assert!(counts(&bench).await.is_empty());
+    let rules =
+        ["EUR", "CHF"].map(|code| json!({"list": "spring", "price": {"amount": 1, "currency": code}}));
+    let mut ids = Vec::new();
+    for slug in ["a", "b"] {
+        let mut content = tea(slug, slug);
+        content.status = catalog::Status::Draft;
+        content.variants[0].details.price_rules = query(&json!(rules));
+        ids.push(catalog::fixtures::create(&mut bench.desk.harness, content).0);
+    }
+    assert_eq!(counts(&bench).await, [2]);
+    bench.desk.harness.ok(catalog::DeleteProduct { id: ids[0], if_revision: None });
+    assert_eq!(counts(&bench).await, [1]);
+    bench.desk.harness.ok(catalog::DeleteProduct { id: ids[1], if_revision: None });
+    assert!(counts(&bench).await.is_empty());
+}

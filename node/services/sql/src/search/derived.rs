@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::ByNumber;
 use super::matching::FIELDS;
-use crate::lists::sold_out;
+use crate::lists::{sale_counts, sold_out};
 use crate::reports::stock_values;
 use crate::schema::{Row, Table};
 
@@ -69,7 +69,7 @@ fn merge_indexes(db: &Connection, pages: u32) -> rusqlite::Result<()> {
 }
 
 /// Returns the number of wrong, missing and extra rows of each derived table, also of those outside the search.
-pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 4]> {
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 5]> {
     let stored = "SELECT * FROM catalog_listings";
     let listings = format!(
         "SELECT count(DISTINCT product) FROM (SELECT * FROM ({stored} EXCEPT {LISTINGS})
@@ -85,6 +85,7 @@ pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u
         ("catalog_sales", sales),
         ("admin_sold_out", sold_out::differences(db)?),
         ("stock_values", stock_values::differences(db)?),
+        ("admin_sale_counts", sale_counts::differences(db)?),
     ])
 }
 
