@@ -53,6 +53,7 @@ mod order_payments;
 mod outside;
 mod pages;
 mod passkeys;
+mod pickers;
 mod pricing;
 mod private_files;
 mod product_forms;

@@ -7,6 +7,7 @@ use shop::catalog::CreateCategory;
 use shop::storefront::{ArticleContent, PublishTheme, PutArticle};
 
 use super::{Shop, between, has};
+use crate::product_forms::{open, submit};
 
 #[tokio::test]
 async fn every_collection_is_reachable_from_the_menu() {
@@ -63,8 +64,9 @@ async fn the_last_of_thousands_of_collections_is_shown_and_offered() {
     has(&shop.browser().page("/sitemap.xml").await, &["sitemap-pages.xml?page=2"]);
     has(&shop.browser().page("/sitemap-pages.xml?page=2").await, &["collections/yarn"]);
     assert_eq!(shop.browser().get("/sitemap-pages.xml?page=3").await.status, 404);
-    let form = shop.harness.admin("GET /console/products/new", &[], "").await.text;
-    assert!(form.contains("value=\"yarn\""));
+    let form = open(&shop.harness, "/console/products/new").await;
+    let search = [("_action", "preview"), ("_find_category", "yarn")];
+    has(&submit(&shop.harness, &form, "product", &search).await.text, &["name=\"category\" value=\"yarn\""]);
 }
 
 #[tokio::test]

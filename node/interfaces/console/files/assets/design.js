@@ -222,6 +222,9 @@ byId('design-page').addEventListener('change', ({ target }) => {
   enqueue(() => visit(value))
 })
 
+// Enter in its text field has already caused a change.
+byId('design-page').addEventListener('submit', (event) => event.preventDefault())
+
 addEventListener('beforeunload', warnOfLoss)
 
 // Dragging a section or a block by its title

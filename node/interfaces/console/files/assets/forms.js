@@ -132,7 +132,8 @@ addEventListener('input', ({ target }) => {
   target.closest('.field')?.querySelector('[data-incomplete]')?.setAttribute('hidden', '')
   if (target.hasAttribute('data-submit')) form.requestSubmit()
   if (form.hasAttribute('data-saves')) form.toggleAttribute('data-dirty', contents(form) !== first.get(form))
-  if (form.hasAttribute('data-previews')) previewSoon(form)
+  // A preview that is on its way would undo this change.
+  if (target.closest('[data-previews]') || form.hasAttribute('aria-busy')) previewSoon(form)
 })
 
 // The browser refuses a half-typed date, but cannot point at it in a closed panel or menu.

@@ -6,19 +6,16 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shop::storefront::{MenuItem, Menus, StorefrontSettings, SubmenuItem};
-use shop::user::Scope;
-use shopnode_api_types::storefront::{ContentQuery, redirect_key};
-use shopnode_api_types::{Limit, from_value};
+use shopnode_api_types::from_value;
+use shopnode_api_types::storefront::redirect_key;
 use shopnode_app::findings::references::leads_nowhere;
-use shopnode_app::storefront::list_pages;
 use shopnode_gateway::Problem;
 use shopnode_languages::{Language, offered};
 use shopnode_theme::{Frame, Locale, MenuLink};
 
 use super::positions::{arranged, numbered};
 use super::{read_storefront, save_storefront};
-use crate::discounts::collections;
-use crate::kit::{Form, Page, Screen};
+use crate::kit::{Form, Page, Screen, listed_collections, listed_pages};
 
 fn record(menus: &Menus) -> Value {
     numbered(json!({"menus": menus}))
@@ -67,12 +64,8 @@ fn link(title: &str, url: Option<&str>) -> Option<SubmenuItem> {
 
 /// Returns the collections, pages and blogs that the field of a link suggests.
 pub async fn targets(page: &Page) -> Result<Value, Problem> {
-    let mut pages = Vec::new();
-    if page.may(Scope::CatalogRead) {
-        pages =
-            list_pages(&page.call, &ContentQuery { limit: Limit::new(100), cursor: None }).await?.value.data;
-    }
-    let collections = collections(page).await?;
+    let pages = listed_pages(page).await?;
+    let collections = listed_collections(page).await?;
     let blogs = super::articles::blogs(page).await?;
     Ok(json!({"collections": collections, "pages": pages, "blogs": blogs}))
 }

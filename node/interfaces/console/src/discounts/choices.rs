@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use serde_json::{Value, json};
 use shop::Currency;
-use shop::catalog::{Sku, Slug, sku};
+use shop::catalog::{Sku, sku};
 use shop::storefront::storefront;
 use shop::user::Scope;
 use shopnode_api_types::Limit;
@@ -13,7 +13,7 @@ use shopnode_api_types::catalog::ProductsQuery;
 use shopnode_app::lists::list_products;
 use shopnode_gateway::Problem;
 
-use crate::kit::{Form, Page, keyed};
+use crate::kit::{Form, Page, keyed, listed_collections};
 
 const SELECTIONS: [&str; 3] = ["products", "get_products", "excluded"];
 /// As many as a promotion can have.
@@ -27,20 +27,6 @@ struct Variant {
     /// `None` if no product has the SKU, or the member may not see products.
     title: Option<String>,
     options: String,
-}
-
-/// Returns the slugs and titles of all collections, by title.
-pub async fn collections(page: &Page) -> Result<Vec<(Slug, String)>, Problem> {
-    if !page.may(Scope::CatalogRead) {
-        return Ok(Vec::new());
-    }
-    let app = page.call.app.clone();
-    let read = page.call.read(move |view| {
-        let mut all = app.outline.get(view)?.titles.clone();
-        all.sort_by_cached_key(|(_, title)| title.to_lowercase());
-        Ok(all)
-    });
-    Ok(read.await?.value)
 }
 
 /// Returns the currencies in which shoppers pay, the shop's own first.
@@ -68,7 +54,7 @@ pub async fn all(page: &Page, stored: &Value, form: Option<&Form>) -> Result<Val
     for selection in SELECTIONS {
         offered.insert(selection, variants(page, selection, stored, form).await?);
     }
-    let collections = collections(page).await?;
+    let collections = listed_collections(page).await?;
     Ok(
         json!({"collections": collections, "methods": Vec::from_iter(methods), "currencies": currencies, "variants": offered}),
     )

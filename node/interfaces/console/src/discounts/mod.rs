@@ -10,7 +10,6 @@ pub mod sales;
 use shopnode_gateway::Routes;
 use shopnode_operations as op;
 
-pub use self::choices::collections;
 use crate::kit::ConsoleRoutes;
 
 /// `new` is a valid name of a discount, and `-` is none.

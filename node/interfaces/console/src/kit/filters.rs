@@ -18,6 +18,7 @@ use shopnode_theme::format::{Escaped, encoded};
 
 use super::form::{Bound, Fields};
 use super::page::{Reader, query_text};
+use super::pickers::{collection_title, find_collections};
 use super::texts::keyed;
 
 pub(super) fn add_to(templates: &mut Environment<'static>) {
@@ -53,6 +54,14 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
         Ok::<_, Error>(Value::from(Serde(seen.map_err(|problem| invalid(problem.detail()))?.value)))
     });
     templates.add_function("translations_to_review", translations_to_review);
+    templates.add_function("find_collections", |state: &State, typed: &str| {
+        let found =
+            find_collections(&reader(state)?.page, typed).map_err(|problem| invalid(problem.detail()))?;
+        Ok::<_, Error>(Value::from(Serde(found)))
+    });
+    templates.add_filter("collection_title", |state: &State, slug: &str| {
+        collection_title(&reader(state)?.page, slug).map_err(|problem| invalid(problem.detail()))
+    });
     templates.add_filter("language", language_name);
     templates.add_filter("country", |state: &State, code: &str| {
         Ok::<_, Error>(texts(state)?.country(code).to_owned())

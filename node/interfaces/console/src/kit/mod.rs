@@ -6,6 +6,7 @@ mod filters;
 mod form;
 mod live;
 mod page;
+mod pickers;
 mod texts;
 
 use axum::handler::Handler;
@@ -14,6 +15,7 @@ use shopnode_pages::StaffForms;
 
 pub use self::form::{Form, done, malformed};
 pub use self::page::{Page, Screen};
+pub use self::pickers::{Words, listed_collections, listed_pages};
 pub use self::texts::{keyed, with_keyed};
 
 /// The form of a product with 2,048 variants is about half as large.
@@ -44,9 +46,8 @@ fn for_form(policy: Policy) -> Policy {
 }
 
 pub fn routes(routes: Routes) -> Routes {
-    routes.get("/console/assets/{file}", files::asset, Policy::open()).get(
-        "/console/live",
-        live::stream,
-        Policy::member(),
-    )
+    routes
+        .get("/console/suggestions", pickers::suggest, shopnode_operations::ListCategories)
+        .get("/console/assets/{file}", files::asset, Policy::open())
+        .get("/console/live", live::stream, Policy::member())
 }

@@ -2,31 +2,23 @@
 
 use serde_json::{Value, json};
 use shop::catalog::{FieldType, FieldValue, ProductDetails, fields};
-use shop::storefront::Pages;
 use shopnode_api_types::catalog::read_field_value;
 use shopnode_api_types::media::MediaKind;
 use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, field_number};
 use shopnode_gateway::Problem;
-use storage::{Read, Span};
 
 use super::wrong;
-use crate::kit::{Form, Page};
+use crate::kit::{Form, Page, listed_pages};
 
 /// Returns what the inputs need, and brings the values into the form of their types. One that does not fit becomes a text.
 pub(super) async fn prepare(page: &Page, details: &mut ProductDetails) -> Result<Value, Problem> {
-    let read = page.call.read(|view| {
-        let all = fields(view)?;
-        let mut pages = Vec::new();
-        if all.iter().any(|field| field.kind == FieldType::Page) {
-            for found in view.scan(Span::<Pages>::all()) {
-                let (slug, page) = found?;
-                pages.push((slug, page.content.title));
-            }
-        }
-        Ok((all, pages))
-    });
-    let (all, pages) = read.await?.value;
+    let all = page.call.read(|view| Ok(fields(view)?)).await?.value;
+    let mut pages = None;
+    if all.iter().any(|field| field.kind == FieldType::Page) {
+        let listed = listed_pages(page).await?;
+        pages = listed.map(|listed| Vec::from_iter(listed.into_iter().map(|it| (it.slug, it.title))));
+    }
     let mut misfits = Vec::new();
     for field in &all {
         let Some(value) = details.fields.get_mut(&field.key) else { continue };

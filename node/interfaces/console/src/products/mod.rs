@@ -16,7 +16,7 @@ mod list;
 mod options;
 mod private_files;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use shop::storefront::storefront;
@@ -26,7 +26,7 @@ use shopnode_api_types::media::MAX_VIDEO_BYTES;
 use shopnode_gateway::{Media, Policy, Problem, Routes};
 use shopnode_operations::{self as op, Operation};
 
-use crate::kit::{ConsoleRoutes, Form, Page};
+use crate::kit::{ConsoleRoutes, Form, Page, listed_collections};
 
 /// Without JavaScript, all new images come with the form.
 const FORM_WITH_IMAGES_BYTES: usize = 32 << 20;
@@ -75,20 +75,18 @@ fn with_images(operation: impl Operation) -> Policy {
     operation.rights().reads(Media::Any, Some(FORM_WITH_IMAGES_BYTES))
 }
 
-/// Returns what the shop's forms offer: collections as (slug, title), and currencies. Every
+/// Returns what the shop's forms offer: collections, and currencies. Every
 /// screen calls it, also that of a refused form, so it turns away members who may change the catalogue and not read it.
 async fn choices(page: &Page) -> Result<Value, Problem> {
     page.call.require(Scope::CatalogRead)?;
     let own = page.settings.currency;
-    let collections = crate::discounts::collections(page).await?;
+    let collections = listed_collections(page).await?;
     let read = page.call.read(move |view| {
-        let titles = BTreeMap::from_iter(collections.iter().map(|(slug, title)| (slug.as_str(), title)));
         let settings = storefront(view)?.settings;
         let others: BTreeSet<Currency> =
             settings.currencies.into_iter().filter(|other| *other != own).collect();
         Ok(json!({
             "collections": collections,
-            "collection_titles": titles,
             "currencies": Vec::from_iter([own].into_iter().chain(others)),
         }))
     });
