@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::fault::Fault;
+use crate::shared_records::SharedRecords;
 
 /// Stored bytes, shared rather than copied.
 pub type Raw = Arc<[u8]>;
@@ -155,6 +156,11 @@ pub trait Engine: Send + Sync + 'static {
 
     /// Drops the cached data that nothing has read since the last call.
     fn expire_caches(&self) {}
+
+    /// Returns the cache of decoded records. The engine only owns it, so that it expires with the other caches.
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        None
+    }
 
     /// Returns whether the engine has begun to move records into segments.
     fn has_segments(&self) -> bool {

@@ -6,6 +6,7 @@
 
 mod blobs;
 mod blocks;
+mod cache;
 pub mod codec;
 mod decoded;
 mod digest;
@@ -25,6 +26,7 @@ mod rebuild;
 mod removal;
 mod scrub;
 mod segments;
+mod shared_records;
 pub mod since;
 mod sled;
 mod snapshot;
@@ -53,6 +55,7 @@ pub use rebuild::RebuildReport;
 pub use removal::finish_removal;
 pub use scrub::ScrubReport;
 pub use segments::{Records, SegmentPolicy};
+pub use shared_records::SharedRecords;
 pub use since::Since;
 pub use sled::SledEngine;
 pub use snapshot::{

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 
 use crate::engine::{Batch, Direction, Engine, KeyRange, Raw, Scan};
 use crate::fault::Fault;
+use crate::shared_records::SharedRecords;
 
 /// How many records a scan copies under the lock at a time.
 const CHUNK: usize = 64;
@@ -19,6 +20,7 @@ pub struct MemoryEngine {
     records: RwLock<BTreeMap<Raw, Raw>>,
     /// The batches since the last flush, oldest first; `None` if crashes are not simulated.
     unflushed: Option<Mutex<Vec<Undo>>>,
+    shared_records: SharedRecords,
 }
 
 impl MemoryEngine {
@@ -83,6 +85,10 @@ impl Engine for MemoryEngine {
 
     fn scan<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {
         Box::new(ChunkedScan { engine: self, range, direction, chunk: Vec::new().into_iter(), ended: false })
+    }
+
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        Some(&self.shared_records)
     }
 
     fn commit(&self, batch: Batch) -> Result<(), Fault> {

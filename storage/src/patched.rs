@@ -7,6 +7,7 @@ use crate::engine::{Direction, KeyRange, Raw, Scan};
 use crate::fault::Fault;
 use crate::key::Scope;
 use crate::read::{Read, ReadBytes, table_key};
+use crate::shared_records::SharedRecords;
 use crate::table::Table;
 
 /// A reader with changes that are never stored.
@@ -49,6 +50,10 @@ impl ReadBytes for Patched<'_> {
 
     fn may_contain_suffix_bytes(&self, prefix: u8, suffix: &[u8]) -> Result<bool, Fault> {
         self.base.may_contain_suffix_bytes(prefix, suffix)
+    }
+
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        self.base.shared_records()
     }
 
     fn scan_bytes<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {

@@ -1,11 +1,13 @@
 //! Typed reads, over a view of the store or over a transaction.
 
 use std::marker::PhantomData;
+use std::sync::Arc;
 
 use crate::codec::Value;
 use crate::engine::{Direction, KeyRange, Raw, Scan};
 use crate::fault::Fault;
 use crate::key::{HEAD_BYTES, Scope, record_key};
+use crate::shared_records::SharedRecords;
 use crate::table::{Span, Table, TableId, key_of};
 
 /// Reads by whole keys. [`Read`] builds on it, and it can be used as a trait object.
@@ -18,6 +20,10 @@ pub trait ReadBytes {
     fn may_contain_suffix_bytes(&self, prefix: u8, suffix: &[u8]) -> Result<bool, Fault>;
     /// Scans whole keys lazily.
     fn scan_bytes<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a>;
+    /// Returns the cache for [`Read::shared`], if the reader has one.
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        None
+    }
 }
 
 /// A record that is not decoded yet. A caller that cached the result for the same bytes need not decode them
@@ -49,6 +55,21 @@ pub trait Read: ReadBytes {
     /// Returns a record.
     fn get<T: Table>(&self, key: &T::Key) -> Result<Option<T::Value>, Fault> {
         self.stored::<T>(key)?.map(|stored| stored.value()).transpose()
+    }
+
+    /// Returns a record as a `V`, which all readers of the same bytes share. It is for records that can be large and are read
+    /// often. Use one `V` for each table, because only the last one is kept.
+    fn shared<T: Table, V: From<T::Value> + Send + Sync + 'static>(
+        &self,
+        key: &T::Key,
+    ) -> Result<Option<Arc<V>>, Fault> {
+        let Some(key) = possible_key::<T>(self.scope(), key) else { return Ok(None) };
+        let Some(bytes) = self.get_bytes(&key)? else { return Ok(None) };
+        let decode = || T::Value::decode(&bytes).map(<V as From<T::Value>>::from);
+        match self.shared_records() {
+            Some(records) => records.get(key, &bytes, decode).map(Some),
+            None => Ok(Some(Arc::new(decode()?))),
+        }
     }
 
     /// Returns a record without decoding it.

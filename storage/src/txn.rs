@@ -12,6 +12,7 @@ use crate::fault::Fault;
 use crate::key::{HEAD_BYTES, Scope, is_replicated};
 use crate::overlay::{Merge, WrittenRange};
 use crate::read::{ReadBytes, possible_key, table_key};
+use crate::shared_records::SharedRecords;
 use crate::store::Store;
 use crate::table::Table;
 use crate::writer_cache::WriterCache;
@@ -231,6 +232,10 @@ impl ReadBytes for Txn<'_> {
     fn may_contain_suffix_bytes(&self, prefix: u8, suffix: &[u8]) -> Result<bool, Fault> {
         Ok(self.suffixes.contains(&(prefix, suffix.into()))
             || self.engine.may_contain_suffix(prefix, suffix)?)
+    }
+
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        self.engine.shared_records()
     }
 
     fn scan_bytes<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {

@@ -14,6 +14,7 @@ use crate::fault::Fault;
 use crate::history::Moment;
 use crate::key::Scope;
 use crate::read::ReadBytes;
+use crate::shared_records::SharedRecords;
 use crate::snapshot::{Export, ExportLimits};
 use crate::store::{Current, Store};
 
@@ -113,6 +114,10 @@ impl ReadBytes for View<'_> {
     fn may_contain_suffix_bytes(&self, prefix: u8, suffix: &[u8]) -> Result<bool, Fault> {
         // The filter forgets keys that later commits have removed.
         Ok(self.engine.may_contain_suffix(prefix, suffix)? || !self.is_latest())
+    }
+
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        self.engine.shared_records()
     }
 
     fn scan_bytes<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {

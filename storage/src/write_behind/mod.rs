@@ -36,6 +36,7 @@ use std::thread::JoinHandle;
 
 use crate::engine::{Batch, Direction, Engine, KeyRange, Raw, Scan, Throttle};
 use crate::fault::Fault;
+use crate::shared_records::SharedRecords;
 
 use read_cache::Lookup;
 use redo::Redo;
@@ -102,6 +103,10 @@ impl Engine for WriteBehind {
                 Ok(found)
             }
         }
+    }
+
+    fn shared_records(&self) -> Option<&SharedRecords> {
+        Some(&self.shared.records)
     }
 
     fn scan<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {

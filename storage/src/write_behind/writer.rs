@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::engine::{Batch, Engine};
 use crate::fault::Fault;
+use crate::shared_records::SharedRecords;
 
 use super::key_filter::KeyFilters;
 use super::memtable::Memtable;
@@ -52,6 +53,7 @@ pub(super) struct Shared {
     pub(super) engine: Arc<dyn Engine>,
     pub(super) redo: Redo,
     pub(super) read_cache: ReadCache,
+    pub(super) records: SharedRecords,
     pub(super) key_filters: KeyFilters,
     limits: Limits,
     pending: RwLock<Pending>,
@@ -85,6 +87,7 @@ impl Shared {
             redo,
             limits,
             read_cache: ReadCache::default(),
+            records: SharedRecords::default(),
             key_filters: KeyFilters::default(),
             pending: RwLock::default(),
             state: Mutex::default(),
@@ -231,6 +234,7 @@ impl Shared {
             drop(state);
             if expired_at.elapsed() >= self.limits.cache_period {
                 self.read_cache.expire();
+                self.records.expire();
                 self.engine.expire_caches();
                 *expired_at = Instant::now();
             }
