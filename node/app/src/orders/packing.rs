@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use shop::calendar::Date;
-use shop::catalog::{Sku, product, release};
+use shop::catalog::{Sku, indexed_product, release};
 use shop::ids::{LabelId, LocationId, OrderId};
 use shop::order::{Deliveries, Delivery, Line, Order, Status, notes, queries};
 use shop::user::Scope;
@@ -20,11 +20,8 @@ use crate::names::{Place, resolve_all};
 /// # Errors
 /// When the state cannot be read.
 pub fn image_of(view: &View<'_>, line: &Line) -> Result<Option<String>, Fault> {
-    let Some(product) = product(view, line.product)? else { return Ok(None) };
-    let sku = line.current_sku(view)?;
-    let shows_it =
-        |url: &&String| product.details.image_variants.get(*url).is_some_and(|skus| skus.contains(&sku));
-    Ok(product.images.iter().find(shows_it).or(product.images.first()).cloned())
+    let Some(product) = indexed_product(view, line.product)? else { return Ok(None) };
+    Ok(product.image_of(&line.current_sku(view)?).cloned())
 }
 
 /// Returns the ids of orders that are named by id or number, separated by commas.

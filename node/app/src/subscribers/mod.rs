@@ -4,7 +4,7 @@ mod export;
 pub mod forms;
 pub mod links;
 
-use shop::catalog::Products;
+use shop::catalog::indexed_product;
 use shop::ids::SubscriberId;
 use shop::subscriber::queries::{self, Entry};
 use shop::subscriber::{Content, EmailKey, Notices, State, Subscriber, Subscribers, Unsubscribe};
@@ -110,8 +110,8 @@ fn notice_view(view: &View<'_>, (id, notice): Entry) -> Result<NoticeView, Fault
     };
     let (item, name, message) = match notice.content {
         Content::BackInStock { product, variant } => {
-            let mut variants = view.get::<Products>(&product)?.into_iter().flat_map(|found| found.variants);
-            let sku = variants.find(|found| found.id == variant).map(|found| found.sku);
+            let found = indexed_product(view, product)?;
+            let sku = found.as_ref().and_then(|it| it.variant_by_id(variant)).map(|it| it.sku.clone());
             (Some(AwaitedItem { product_id: product, variant_id: variant, sku }), None, None)
         }
         Content::ContactMessage { name, message } => (None, Some(name), Some(message)),

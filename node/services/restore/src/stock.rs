@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use shop::Timestamp;
-use shop::catalog::{Products, Sku, Skus, sku_history};
+use shop::catalog::{Sku, Skus, indexed_product, sku_history};
 use shop::ids::{LocationId, OrderId, VariantId};
 use shop::inventory::{Allocation, Locations, MAX_UNITS, Stock, TakenByRestore, taken_by_restore};
 use shop::order::{Hold, Line, Order, Orders, Status};
@@ -176,9 +176,8 @@ fn accounted_units(id: OrderId, first: &Order, last: &Order, then: &View<'_>) ->
 fn units(lines: &[Line], then: &View<'_>, count: fn(&Allocation) -> u32) -> Result<Units, Fault> {
     let mut units = Units::new();
     for line in lines {
-        let variants =
-            then.get::<Products>(&line.product)?.map(|product| product.variants).unwrap_or_default();
-        let variant = variants.iter().find(|variant| variant.id == line.variant);
+        let product = indexed_product(then, line.product)?;
+        let variant = product.as_ref().and_then(|product| product.variant_by_id(line.variant));
         let sku = variant.map_or(&line.sku, |variant| &variant.sku);
         for allocation in &line.allocations {
             *units.entry((sku.clone(), allocation.location)).or_default() += i64::from(count(allocation));

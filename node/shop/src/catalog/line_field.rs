@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes};
+use storage::{Fault, ReadBytes};
 
-use crate::catalog::{FilledField, LineFieldValue, LineFieldValues, Products, SkuRecord, Slug};
+use crate::catalog::{FilledField, LineFieldValue, LineFieldValues, SkuRecord, Slug, indexed_product};
 use crate::codes::Code;
 use crate::ids::ProductId;
 use crate::money::{Currency, Money};
@@ -217,8 +217,8 @@ impl LineFields {
         let fields = match self.0.entry(record.product) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => {
-                let product = read.get::<Products>(&record.product)?;
-                new.insert(product.map(|product| product.details.line_fields).unwrap_or_default())
+                let product = indexed_product(read, record.product)?;
+                new.insert(product.map(|product| product.details.line_fields.clone()).unwrap_or_default())
             }
         };
         Ok(fields)

@@ -13,6 +13,7 @@ mod file_size;
 mod fold;
 mod image;
 mod image_removal;
+mod indexed;
 mod line_field;
 mod line_field_value;
 pub mod membership;
@@ -45,6 +46,7 @@ pub use fold::fold;
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
 pub(crate) use image_removal::renew_named_images;
 pub use image_removal::{DeletedImages, ImageDeletion, NewImage, NewImages, hashes_in, removed_images};
+pub use indexed::IndexedProduct;
 pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
 pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};
 pub use outcome::{Change, Outcome, Upserted};
@@ -59,7 +61,8 @@ pub use product::{
 };
 pub use quantity_rule::{Quantities, QuantityRule};
 pub use queries::{
-    Filter, categories, category, product, product_by_slug, product_id, products, published_ids, sku,
+    Filter, categories, category, indexed_product, product, product_by_slug, product_id, products,
+    published_ids, sku,
 };
 pub use save::check_product;
 pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, SaleTerms, Sku, SkuRecord, Skus};

@@ -1,10 +1,12 @@
 //! Reads the catalogue. Every list reads an index, or at most three ranges of one.
 
+use std::sync::Arc;
+
 use storage::{Fault, Read, ReadBytes, Span, Table};
 
 use crate::catalog::{
-    Categories, Category, Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Sku,
-    SkuRecord, Skus, Slug, Status,
+    Categories, Category, IndexedProduct, Product, Products, ProductsByCategory, ProductsBySlug,
+    ProductsByStatus, Sku, SkuRecord, Skus, Slug, Status,
 };
 use crate::ids::ProductId;
 use crate::pagination::Found;
@@ -43,9 +45,14 @@ impl Filter {
     }
 }
 
-/// Returns a product by id.
+/// Returns a product by id. It decodes all variants, so lines and rows use [`indexed_product`].
 pub fn product(read: &dyn ReadBytes, id: ProductId) -> Result<Option<Product>, Fault> {
     read.get::<Products>(&id)
+}
+
+/// Returns a product that is only read. A large one is decoded once, and then shared until it changes.
+pub fn indexed_product(read: &dyn ReadBytes, id: ProductId) -> Result<Option<Arc<IndexedProduct>>, Fault> {
+    read.shared::<Products, IndexedProduct>(&id)
 }
 
 /// Returns the id of the product with this slug.

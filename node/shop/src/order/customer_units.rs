@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Txn};
 
-use crate::catalog::{Products, SkuRecord};
+use crate::catalog::{SkuRecord, indexed_product};
 use crate::ids::{CustomerId, ProductId};
 use crate::order::{Order, Status};
 use crate::{returns, table};
@@ -77,7 +77,7 @@ pub(super) fn have_room(read: &dyn ReadBytes, order: &Order) -> Result<bool, Fau
     let Some(customer) = order.customer else { return Ok(true) };
     for &product in &order.limited_products {
         let units = order.lines.iter().filter(|line| line.product == product).map(|line| line.quantity).sum();
-        if let Some(limit) = read.get::<Products>(&product)?.and_then(|found| found.details.max_per_customer)
+        if let Some(limit) = indexed_product(read, product)?.and_then(|found| found.details.max_per_customer)
             && of(read, customer, product)?.saturating_add(units) > limit
         {
             return Ok(false);

@@ -5,7 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 use storage::{Fault, Read, ReadBytes};
 
-use super::{public_price, rules};
+use super::rules;
+use super::unit_price::public_price_from;
 use crate::catalog::membership::{Candidate, Label, Rule, Tree, usual_price};
 use crate::catalog::{Backorder, Categories, CategoryDetails, Product, Slug, fold};
 use crate::ctx::Ctx;
@@ -104,11 +105,8 @@ impl Goods<'_> {
     /// Returns the public price and the usual price of each variant.
     fn offers(&self, currency: Currency) -> impl Iterator<Item = (i64, i64)> {
         self.product.variants.iter().filter_map(move |variant| {
-            let record = self.product.sku_record(self.id, variant);
-            Some((
-                public_price(&record, currency, self.now)?,
-                usual_price(variant, record.price_in(currency)?),
-            ))
+            let base = *variant.prices.iter().find(|price| price.currency == currency)?;
+            Some((public_price_from(base, &variant.details, self.now), usual_price(variant, base)))
         })
     }
 }

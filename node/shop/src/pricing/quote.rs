@@ -8,7 +8,7 @@ use super::collections::Goods;
 use super::promotion::{Candidate, Promotion, PromotionStatus, by_code, uses};
 use super::{Area, Basket, Checkout, Item, Priced, Rules, price};
 use crate::actor::Actor;
-use crate::catalog::{Products, SkuRecord, Slug};
+use crate::catalog::{SkuRecord, Slug, indexed_product};
 use crate::codes::Code;
 use crate::ids::{ClientId, CustomerId, ProductId};
 use crate::money::Currency;
@@ -192,7 +192,7 @@ impl Labels {
             let named: BTreeSet<&Slug> = selections.flat_map(|goods| &goods.categories).collect();
             for id in products {
                 if !labels.contains_key(&id)
-                    && let Some(product) = read.get::<Products>(&id)?
+                    && let Some(product) = indexed_product(read, id)?
                 {
                     let mut categories: Vec<Slug> = product.categories().cloned().collect();
                     let goods = Goods { read, id, product: &product, currency, now, active_version };
@@ -201,7 +201,7 @@ impl Labels {
                             categories.push(slug.clone());
                         }
                     }
-                    labels.insert(id, (categories, product.tags));
+                    labels.insert(id, (categories, product.tags.clone()));
                 }
             }
         }

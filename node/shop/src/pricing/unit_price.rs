@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::place::Place;
 use super::{Area, Basket, Item};
-use crate::catalog::{SkuRecord, Slug};
+use crate::catalog::{SkuRecord, Slug, VariantDetails};
 use crate::money::{Currency, Money};
 use crate::time::Timestamp;
 
@@ -48,9 +48,14 @@ impl PriceRule {
 
 /// Returns what one unit costs everybody. A variant needs a base price in the currency.
 pub fn public_price(record: &SkuRecord, currency: Currency, now: Timestamp) -> Option<i64> {
+    Some(public_price_from(record.price_in(currency)?, &record.details, now))
+}
+
+/// As [`public_price`], for a variant with this base price.
+pub(super) fn public_price_from(base: Money, details: &VariantDetails, now: Timestamp) -> i64 {
     let rules =
-        record.details.price_rules.iter().filter(|rule| rule.is_public() && rule.is_current(currency, now));
-    Some(rules.map(|rule| rule.price.amount).fold(record.price_in(currency)?.amount, i64::min))
+        details.price_rules.iter().filter(|rule| rule.is_public() && rule.is_current(base.currency, now));
+    rules.map(|rule| rule.price.amount).fold(base.amount, i64::min)
 }
 
 /// Returns what one unit costs a group, wherever it goes.

@@ -8,7 +8,7 @@ use super::{
     Subscribers, SubscribersByEmail, reminder,
 };
 use crate::Timestamp;
-use crate::catalog::Products;
+use crate::catalog::indexed_product;
 use crate::ids::{CustomerId, NoticeId, ProductId, SubscriberId, VariantId};
 use crate::inventory::queries::is_orderable;
 use crate::pagination::Found;
@@ -150,8 +150,8 @@ fn is_back(
     if !settings.forms.back_in_stock || settings.access == Access::Password {
         return Ok(false);
     }
-    let mut variants = read.get::<Products>(&product)?.into_iter().flat_map(|product| product.variants);
-    let Some(variant) = variants.find(|found| found.id == variant) else { return Ok(false) };
+    let Some(product) = indexed_product(read, product)? else { return Ok(false) };
+    let Some(variant) = product.variant_by_id(variant) else { return Ok(false) };
     is_orderable(read, &variant.sku, now)
 }
 

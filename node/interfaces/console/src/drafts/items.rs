@@ -102,16 +102,13 @@ async fn load(page: &Page, skus: Vec<Option<Sku>>, currency: Currency) -> Result
 
 fn item(view: &View<'_>, sku: Sku, currency: Currency, sees_stock: bool) -> Result<Option<Item>, Fault> {
     let Some(record) = catalog::sku(view, &sku)? else { return Ok(None) };
-    let product = catalog::product(view, record.product)?;
-    let image = product.as_ref().and_then(|product| {
-        let own = product.details.image_variants.iter().find(|(_, skus)| skus.contains(&sku));
-        own.map(|(url, _)| url).or(product.images.first()).cloned()
-    });
+    let product = catalog::indexed_product(view, record.product)?;
+    let image = product.as_ref().and_then(|product| product.image_of(&sku)).cloned();
     let is_limited = record.details.tracks_stock && record.backorder == catalog::Backorder::Refuse;
     let stock = if sees_stock && is_limited { availability(view, &sku)? } else { None };
     let price = record.price_in(currency);
     let available = stock.map(|stock| stock.units);
-    let line_fields = product.map(|product| product.details.line_fields).unwrap_or_default();
+    let line_fields = product.map(|product| product.details.line_fields.clone()).unwrap_or_default();
     Ok(Some(Item {
         sku,
         has_quantity_rules: record.has_quantity_rules(),

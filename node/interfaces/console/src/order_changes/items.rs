@@ -179,14 +179,16 @@ impl Shelf<'_, '_> {
     }
 
     fn of_product(&self, id: ProductId, is_wanted: impl Fn(&Variant) -> bool) -> Result<Vec<Offer>, Fault> {
-        let Some(product) = catalog::product(self.view, id)? else { return Ok(Vec::new()) };
+        let Some(product) = catalog::indexed_product(self.view, id)? else { return Ok(Vec::new()) };
         let variants = product.variants.iter().filter(|variant| is_wanted(variant)).take(MAX_OFFERS);
         variants.filter_map(|variant| self.offer(id, &product, variant).transpose()).collect()
     }
 
     pub fn of_sku(&self, sku: &Sku) -> Result<Option<Offer>, Fault> {
         let Some(record) = catalog::sku(self.view, sku)? else { return Ok(None) };
-        Ok(self.of_product(record.product, |variant| variant.sku == *sku)?.pop())
+        let Some(product) = catalog::indexed_product(self.view, record.product)? else { return Ok(None) };
+        let Some(variant) = product.variant(sku) else { return Ok(None) };
+        self.offer(record.product, &product, variant)
     }
 
     pub fn swaps(&self, line: &Line) -> Result<Vec<Offer>, Fault> {

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Value, json};
 use shop::bill::Bill;
-use shop::catalog::product;
+use shop::catalog::indexed_product;
 use shop::ids::OrderId;
 use shop::order::{Line, Order, queries};
 use shop::user::Scope;
@@ -48,8 +48,8 @@ pub async fn read_order(page: &Page, id: OrderId) -> Result<Order, Problem> {
 
 /// Returns the image of a line's product, if the member may see it.
 pub fn image(page: &Page, view: &View<'_>, line: &Line) -> Result<Option<String>, Fault> {
-    let found = if page.may(Scope::CatalogRead) { product(view, line.product)? } else { None };
-    Ok(found.and_then(|product| product.images.into_iter().next()))
+    let found = if page.may(Scope::CatalogRead) { indexed_product(view, line.product)? } else { None };
+    Ok(found.and_then(|product| product.images.first().cloned()))
 }
 
 /// Returns the amount that the pressed button named. It is the button's value, so that nothing else sends the form for real.

@@ -56,10 +56,8 @@ fn authorize(page: &Page) -> Result<(), Problem> {
 /// Returns what a SKU is, or null if no variant has it.
 fn variant_of(view: &View<'_>, sku: &Sku) -> Result<Value, Problem> {
     let Some(record) = catalog::sku(view, sku)? else { return Ok(Value::Null) };
-    let image = catalog::product(view, record.product)?.and_then(|product| {
-        let own = product.details.image_variants.into_iter().find(|(_, skus)| skus.contains(sku));
-        own.map(|(url, _)| url).or(product.images.into_iter().next())
-    });
+    let image =
+        catalog::indexed_product(view, record.product)?.and_then(|product| product.image_of(sku).cloned());
     Ok(json!({"product": record.product, "title": record.title, "options": record.options, "image": image}))
 }
 

@@ -6,7 +6,7 @@ use http::{StatusCode, Uri};
 use serde::Serialize;
 use shop::cart::Cart;
 use shop::cart::unpaid::without_holds;
-use shop::catalog::{Filled, LineFieldValues};
+use shop::catalog::{self, Filled, LineFieldValues};
 use shop::ids::{CartId, CartItemId, ProductId};
 use shop::order::{MAX_QUANTITY, Status};
 use shop::{Code, Currency, Private};
@@ -28,7 +28,7 @@ use super::content::not_found;
 use super::free_shipping::FreeShipping;
 use super::line_fields;
 use super::offer::Offered;
-use super::product::{self, chosen_variant, published};
+use super::product::{self, chosen_variant};
 use super::quantities::{self, ADJUSTED};
 use super::structured::variant_path;
 use super::summary::{Line, assumed_country, tax_note};
@@ -248,7 +248,9 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
     let own = cart.as_ref().map(|cart| cart.view.id);
     let fields = line_fields::values(&form);
     let choose = |view: &View<'_>| -> Result<_, Problem> {
-        let Some(product) = published(view, id)? else { return Ok(Err("unavailable")) };
+        let product =
+            catalog::indexed_product(view, id)?.filter(|it| it.status == catalog::Status::Published);
+        let Some(product) = product else { return Ok(Err("unavailable")) };
         let offered = Offered::new(&visit, view, id, &product);
         Ok(match chosen_variant(&product, &form) {
             _ if product.details.upcoming_release(visit.now).is_some() => Err("not_released"),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use shop::bill::{self, Bill};
-use shop::catalog::{FilledField, LineField, NetContent, Sku, Slug, product, sku};
+use shop::catalog::{FilledField, LineField, NetContent, Sku, Slug, indexed_product, sku};
 use shop::ids::ProductId;
 use shop::order::{Order, Recipient};
 use shop::pricing::QuantityPrice;
@@ -56,7 +56,7 @@ pub struct Line {
     pub fields: Vec<FilledField>,
 }
 
-/// What a line shows of a variant. Lines share it, because it takes the whole product to read it.
+/// What a line shows of a variant. Lines share it.
 #[derive(Clone)]
 struct Description {
     title: String,
@@ -71,12 +71,10 @@ struct Description {
 
 impl Description {
     fn read(visit: &Visit, view: &View<'_>, id: ProductId, of: &Sku) -> Result<Option<Description>, Fault> {
-        let Some(product) = product(view, id)? else { return Ok(None) };
-        let Some(variant) = product.variants.iter().find(|variant| variant.sku == *of) else {
-            return Ok(None);
-        };
+        let Some(product) = indexed_product(view, id)? else { return Ok(None) };
+        let Some(variant) = product.variant(of) else { return Ok(None) };
         let offered = Offered::new(visit, view, id, &product);
-        let image = offered.image_of(variant).map(|url| offered.image(url)).transpose()?.flatten();
+        let image = product.image_of(of).map(|url| offered.image(url)).transpose()?.flatten();
         let fields = &product.details.line_fields;
         let texts =
             fields.iter().flat_map(LineField::texts).map(|text| (text.clone(), offered.translate(text)));

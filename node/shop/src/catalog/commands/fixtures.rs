@@ -34,6 +34,18 @@ pub fn tea(slug: &str, sku: &str) -> Content {
     }
 }
 
+/// As [`tea`], with this many variants. Their SKUs count from `TEA-0`.
+pub fn with_variants(count: usize) -> Content {
+    let mut content = tea("tea", "TEA-0");
+    let first = content.variants[0].clone();
+    content.variants.extend((1..count).map(|number| VariantContent {
+        sku: format!("TEA-{number}").parse().expect("a SKU"),
+        options: vec![format!("{number} kg")],
+        ..first.clone()
+    }));
+    content
+}
+
 /// Creates the product.
 pub fn create(harness: &mut Harness, content: Content) -> (ProductId, Product) {
     match harness.ok(CreateProduct { content }) {

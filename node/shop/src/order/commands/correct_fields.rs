@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes};
+use storage::{Fault, ReadBytes};
 
-use crate::catalog::{Filled, FilledField, LineField, LineFieldType, LineFieldValues, Products};
+use crate::catalog::{Filled, FilledField, LineField, LineFieldType, LineFieldValues, indexed_product};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -79,7 +79,8 @@ impl CorrectFields {
     ) -> Result<Vec<LineField>, Fault> {
         let mut today = match line.and_then(|line| order.lines.get(usize::from(line))) {
             Some(line) => {
-                read.get::<Products>(&line.product)?.map(|it| it.details.line_fields).unwrap_or_default()
+                let product = indexed_product(read, line.product)?;
+                product.map(|it| it.details.line_fields.clone()).unwrap_or_default()
             }
             None => settings(read)?.checkout_fields,
         };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use shop::cart::{self, ItemInputs};
-use shop::catalog::{Product, Products, Skus, Variant};
+use shop::catalog::{IndexedProduct, Skus, Variant, indexed_product};
 use shop::ids::{CartId, NoticeId};
 use shop::inventory::queries::is_orderable;
 use shop::settings::Hidden;
@@ -80,8 +80,8 @@ pub fn draft(
             return Ok(None);
         }
         Content::BackInStock { product, variant } => {
-            let Some(product) = view.get::<Products>(product)? else { return Ok(None) };
-            let Some(variant) = product.variants.iter().find(|it| it.id == *variant) else { return Ok(None) };
+            let Some(product) = indexed_product(view, *product)? else { return Ok(None) };
+            let Some(variant) = product.variant_by_id(*variant) else { return Ok(None) };
             let item = item(&frame, &product, variant, 0);
             subject = words.say("back_in_stock_subject", &[("title", &item.title)]);
             page.button =
@@ -164,8 +164,8 @@ fn orderable_items(
         if !inputs.has(line.id)
             && is_orderable(view, &line.sku, now)?
             && let Some(sku) = view.get::<Skus>(&line.sku)?
-            && let Some(product) = view.get::<Products>(&sku.product)?
-            && let Some(variant) = product.variants.iter().find(|variant| variant.id == sku.variant)
+            && let Some(product) = indexed_product(view, sku.product)?
+            && let Some(variant) = product.variant(&line.sku)
         {
             items.push(item(frame, &product, variant, line.quantity));
         }
@@ -174,7 +174,7 @@ fn orderable_items(
 }
 
 /// The templates show no `quantity` of 0.
-fn item(frame: &Frame, product: &Product, variant: &Variant, quantity: u32) -> Item {
+fn item(frame: &Frame, product: &IndexedProduct, variant: &Variant, quantity: u32) -> Item {
     let translation = frame.translation(&product.details.translations);
     let translate = |value: &String| {
         translation.and_then(|it| it.texts.get(value).cloned()).unwrap_or_else(|| frame.translate(value))

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use shop::bill::Bill;
-use shop::catalog::{FilledField, Sku, image_in, product, release};
+use shop::catalog::{FilledField, IndexedProduct, Sku, image_in, indexed_product, release};
 use shop::event::Event;
 use shop::inventory;
 use shop::ledger::Subject;
@@ -116,7 +116,7 @@ impl Facts<'_> {
     }
 
     fn item(&self, position: u16, line: &Line, quantity: u32, bill: Option<&Bill>) -> Result<Item, Fault> {
-        let product = product(self.view, line.product)?;
+        let product = indexed_product(self.view, line.product)?;
         let sku = line.current_sku(self.view)?;
         let picture = product.as_ref().and_then(|product| picture(self.site.base, product, &sku));
         // The translation of a product that was renamed since would not name what was ordered.
@@ -208,15 +208,9 @@ fn image(base: Option<&str>, url: &str, width: u32) -> Option<String> {
     Some(format!("{}{}?width={width}", base?, shop::catalog::image_url(hash)))
 }
 
-pub(super) fn picture(
-    base: Option<&str>,
-    product: &shop::catalog::Product,
-    sku: &shop::catalog::Sku,
-) -> Option<String> {
-    let skus = |url: &String| product.details.image_variants.get(url);
-    let mut images = product.images.iter();
-    let own = images.clone().find(|url| skus(url).is_some_and(|skus| skus.contains(sku)));
-    image(base, own.or_else(|| images.find(|url| skus(url).is_none()))?, 160)
+pub(super) fn picture(base: Option<&str>, product: &IndexedProduct, sku: &Sku) -> Option<String> {
+    let common = || product.images.iter().find(|url| !product.details.image_variants.contains_key(*url));
+    image(base, product.own_image(sku).or_else(common)?, 160)
 }
 
 pub(super) fn logo(frame: &Frame, base: Option<&str>) -> Option<Logo> {
