@@ -5,7 +5,7 @@
 
 use shop::Code;
 use shop::catalog::{self, Sku};
-use shop::ids::{LocationId, OrderId};
+use shop::ids::{LocationId, OrderId, ProductId};
 use shop::inventory::{self, Stock, StockLevel};
 use shop::user::{self, Scope};
 use shop::{input, order};
@@ -93,6 +93,16 @@ pub async fn list_products(call: &Call, query: ProductsQuery) -> Listed<ProductV
         Ok(Page::of(found, |(id, product)| show(id, &product)).into())
     })
     .await
+}
+
+/// As [`list_products`], for a caller that does not show every variant. It always waits for the read model.
+///
+/// # Errors
+/// As [`list_products`].
+pub async fn list_product_ids(call: &Call, query: ProductsQuery) -> Listed<ProductId> {
+    authorize_filters(call, &query)?;
+    let ids = call.query(Lane::Quick, move |db| lists::products(db, &query)).await?;
+    load(call, ids, |_: &View<'_>, id| Ok(Some(id))).await
 }
 
 /// Checks that the caller may know what the filters reveal.

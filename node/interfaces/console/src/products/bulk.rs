@@ -45,7 +45,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 
 async fn screen(page: Page, sale: Option<Sale>) -> Result<Screen, Problem> {
     let products = match page.parameter("ids") {
-        Some(_) => list::products(&page, &[]).await?.data,
+        Some(ids) => list::selected_products(&page, ids).await?,
         None => Vec::new(),
     };
     let rules = products

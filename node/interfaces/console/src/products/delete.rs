@@ -13,7 +13,7 @@ use crate::kit::{Form, Page, Screen, done};
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     page.call.require(Scope::CatalogRead)?;
     let products = match page.parameter("ids") {
-        Some(_) => list::products(&page, &[]).await?.data,
+        Some(ids) => list::selected_products(&page, ids).await?,
         None => Vec::new(),
     };
     let shown = products.iter().map(|product| {

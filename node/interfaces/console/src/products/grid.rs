@@ -38,26 +38,28 @@ async fn screen(page: Page, change: Option<(PercentChange, Option<u8>)>) -> Resu
             }
             None => page.settings.currency,
         };
-        let found = list::products(&page, &["currency", "location"]).await?;
+        let found = list::indexed_products(&page, &["currency", "location"]).await?;
         let read = page.call.read(move |view| {
-            let variants = found.data.iter().flat_map(|product| product.variants.iter().map(move |variant| (product, variant)));
+            let variants = found.data.iter().flat_map(|(id, product)| {
+                product.variants.iter().map(move |variant| (id, product, variant))
+            });
             let mut rows = Vec::new();
-            for (product, variant) in variants.clone().take(MAX_ROWS) {
+            for (id, product, variant) in variants.take(MAX_ROWS) {
                 let mut on_hand = None;
                 if let Some(location) = location.filter(|_| variant.details.tracks_stock) {
                     let row = view.get::<Stock>(&(variant.sku.clone(), location))?;
                     on_hand = Some(row.map_or(0, |row| row.levels.on_hand));
                 }
-                let options = Vec::from_iter(product.options.iter().filter_map(|name| variant.options.get(name)));
                 let price = variant.prices.iter().find(|price| price.currency == currency);
                 let changed = price.zip(change).map(|(price, (change, ending))| change.of(*price, ending));
                 rows.push(json!({
-                    "id": product.id, "title": product.title, "image": product.images.first(), "options": options,
+                    "id": id, "title": product.title, "image": product.images.first(), "options": variant.options,
                     "sku": variant.sku, "price": price, "changed": changed,
                     "compare_at": variant.details.compare_at_in(currency), "on_hand": on_hand,
                 }));
             }
-            let left_out = variants.count() - rows.len();
+            let all: usize = found.data.iter().map(|(_, product)| product.variants.len()).sum();
+            let left_out = all - rows.len();
             Ok(json!({"rows": rows, "left_out": left_out, "currency": currency, "list": {"next_cursor": found.next_cursor}}))
         });
         Ok(read.await?.value)

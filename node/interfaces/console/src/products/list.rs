@@ -1,15 +1,18 @@
 //! The list of products, and its saved views.
 
+use std::sync::Arc;
+
 use axum::response::Response;
 use serde_json::{Value, json};
+use shop::catalog::{self, IndexedProduct, Product};
 use shop::ids::ProductId;
 use shop::inventory::queries::stock_of;
 use shop::user::Scope;
-use shop::{Code, Currency, catalog};
+use shop::{Code, Currency};
 use shopnode_api_types::catalog::{MAX_CHANGED_PRODUCTS, ProductView, ProductsQuery};
 use shopnode_api_types::{CountedPage, Limit};
 use shopnode_app::catalog::products::shown_to;
-use shopnode_app::lists::list_products;
+use shopnode_app::lists::list_product_ids;
 use shopnode_app::views::{delete_view, list_views, save_view};
 use shopnode_gateway::Problem;
 use storage::View;
@@ -17,13 +20,17 @@ use storage::View;
 use super::{MAX_SHOWN, choices};
 use crate::kit::{Form, Page, Screen, done};
 
+type Listed = (ProductId, Arc<IndexedProduct>);
+
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let rows = async {
-        let CountedPage { data, next_cursor, count, count_capped } = products(&page, &[]).await?;
+        let CountedPage { data, next_cursor, count, count_capped } = indexed_products(&page, &[]).await?;
         let currency = page.settings.currency;
         let sees_stock = page.may(Scope::StockRead);
         let rows = page.call.read(move |view| {
-            data.iter().map(|product| row(view, product, currency, sees_stock)).collect::<Result<Vec<_>, _>>()
+            data.iter()
+                .map(|(id, product)| row(view, *id, product, currency, sees_stock))
+                .collect::<Result<Vec<_>, _>>()
         });
         Ok(json!({"list": CountedPage { data: rows.await?.value, next_cursor, count, count_capped }}))
     };
@@ -32,22 +39,37 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 }
 
 /// Returns the products that the parameter `ids` names, or else a page of those that match the query.
-pub(super) async fn products(page: &Page, own: &[&str]) -> Result<CountedPage<ProductView>, Problem> {
-    let Some(ids) = page.parameter("ids") else {
-        let query: ProductsQuery = page.query(own)?;
-        let query = ProductsQuery { count: Some(true), limit: query.limit.or(Limit::new(50)), ..query };
-        return Ok(list_products(&page.call, query).await?.value);
+pub(super) async fn indexed_products(page: &Page, own: &[&str]) -> Result<CountedPage<Listed>, Problem> {
+    let CountedPage { data: ids, next_cursor, count, count_capped } = match page.parameter("ids") {
+        Some(ids) => CountedPage { data: selected(ids)?, next_cursor: None, count: None, count_capped: None },
+        None => {
+            let query: ProductsQuery = page.query(own)?;
+            let query = ProductsQuery { count: Some(true), limit: query.limit.or(Limit::new(50)), ..query };
+            list_product_ids(&page.call, query).await?.value
+        }
     };
-    let ids = selected(ids)?;
-    let show = shown_to(&page.call);
     let found = page.call.read(move |view| {
         let mut data = Vec::new();
         for id in ids {
-            data.extend(catalog::product(view, id)?.map(|product| show(id, &product)));
+            data.extend(catalog::indexed_product(view, id)?.map(|product| (id, product)));
         }
         Ok(data)
     });
-    Ok(CountedPage { data: found.await?.value, next_cursor: None, count: None, count_capped: None })
+    Ok(CountedPage { data: found.await?.value, next_cursor, count, count_capped })
+}
+
+/// Returns the [`selected`] products, as the member may see them.
+pub(super) async fn selected_products(page: &Page, ids: &str) -> Result<Vec<ProductView>, Problem> {
+    let ids = selected(ids)?;
+    let show = shown_to(&page.call);
+    let found = page.call.read(move |view| {
+        let mut products = Vec::new();
+        for id in ids {
+            products.extend(catalog::product(view, id)?.map(|product| show(id, &product)));
+        }
+        Ok(products)
+    });
+    Ok(found.await?.value)
 }
 
 /// Reads ids with commas between them.
@@ -60,7 +82,8 @@ pub(super) fn selected(ids: &str) -> Result<Vec<ProductId>, Problem> {
 
 fn row(
     view: &View<'_>,
-    product: &ProductView,
+    id: ProductId,
+    product: &Product,
     currency: Currency,
     sees_stock: bool,
 ) -> Result<Value, Problem> {
@@ -80,7 +103,7 @@ fn row(
         stock = Some(json!({"is_tracked": !tracked.is_empty(), "units": units, "is_low": is_low}));
     }
     Ok(json!({
-        "id": product.id, "title": product.title, "status": product.status, "image": product.images.first(),
+        "id": id, "title": product.title, "status": product.status, "image": product.images.first(),
         "category": product.category, "vendor": product.vendor, "variants": product.variants.len(),
         "least": amounts.clone().min(), "most": amounts.max(), "stock": stock,
     }))
