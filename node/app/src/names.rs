@@ -182,8 +182,13 @@ impl Nameable for ProductId {
 
 impl Nameable for LocationId {
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
-        let all = inventory::queries::locations(view)?.locations;
-        Ok(all.iter().filter(|location| is_same(&location.name, name)).map(|location| location.id).collect())
+        let book = inventory::queries::locations(view)?;
+        Ok(book
+            .locations
+            .iter()
+            .filter(|location| is_same(&location.name, name))
+            .map(|location| location.id)
+            .collect())
     }
 }
 

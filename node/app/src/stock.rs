@@ -163,7 +163,11 @@ fn checked(view: &View<'_>, row: &StockLevel, from: u64) -> Result<u64, Problem>
 /// # Errors
 /// As [`Call::read`].
 pub async fn list_locations(call: &Call) -> Result<ReadResult<Vec<LocationView>>, Problem> {
-    call.read_records(|view| Ok(LocationView::all(&queries::locations(view)?))).await
+    call.read_records(|view| {
+        let book = queries::locations(view)?;
+        Ok(LocationView::all(&book))
+    })
+    .await
 }
 
 /// Creates a location.

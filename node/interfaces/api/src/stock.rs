@@ -46,8 +46,10 @@ pub fn routes(api: &mut Api) {
         one_row(&call, body.value.command(location)?.into(), body.fingerprint).await
     });
     api.add(op::ListLocations, async |call, ()| {
-        let seen = call
-            .read(|view| Ok(Page { data: LocationView::all(&queries::locations(view)?), next_cursor: None }));
+        let seen = call.read(|view| {
+            let book = queries::locations(view)?;
+            Ok(Page { data: LocationView::all(&book), next_cursor: None })
+        });
         seen.await?.answer()
     });
     api.add(op::CreateLocation, async |call, body| {

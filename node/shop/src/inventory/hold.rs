@@ -1,13 +1,20 @@
 //! Changes stock for orders: holds it, commits it, releases it, ships it. A command changes each row once.
 
+use std::collections::BTreeMap;
+
 use crate::catalog::{Backorder, Sku, Skus, sku_history};
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::{LocationId, OrderId, VariantId};
 use crate::inventory::movement::{Cause, move_stock};
+use crate::inventory::queries::stock_of;
 use crate::inventory::{Allocation, Levels, LocationBook, Locations, Reason, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
 use storage::{Fault, Read, ReadBytes};
+
+/// A claim looks up the stock at this many locations. Then it scans the rows that the SKU has, which may be far fewer than the
+/// locations.
+const LOOKED_UP_LOCATIONS: usize = 8;
 
 /// The units that one order line needs.
 #[derive(Debug, Clone, Copy)]
@@ -115,8 +122,15 @@ pub(crate) fn claim(
 fn fill<'a>(ctx: &Ctx<'_, '_>, book: &LocationBook, sku: &'a Sku, wanted: i64) -> Result<Pool<'a>, Halt> {
     let mut pool = Pool { sku, wanted, rows: Vec::with_capacity(1) };
     let mut available = 0;
-    for location in &book.locations {
-        let stored = ctx.tx.get::<Stock>(&(sku.clone(), location.id))?;
+    let mut scanned = BTreeMap::new();
+    for (at, location) in book.locations.iter().enumerate() {
+        if at == LOOKED_UP_LOCATIONS {
+            scanned.extend(stock_of(&*ctx.tx, sku)?.into_iter().map(|level| (level.location, level.row)));
+        }
+        let stored = match at < LOOKED_UP_LOCATIONS {
+            true => ctx.tx.get::<Stock>(&(sku.clone(), location.id))?,
+            false => scanned.remove(&location.id),
+        };
         // Backorders go to the default location, with or without stock.
         if stored.is_none() && !pool.rows.is_empty() {
             continue;
@@ -262,4 +276,33 @@ fn move_all(
         move_stock(ctx, &place, row, change(units), Cause::of_order(reason, order))?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::LOOKED_UP_LOCATIONS;
+    use crate::inventory::queries::locations;
+    use crate::inventory::{CreateLocation, SetStock};
+    use crate::order::testing::{Desk, lines, sku};
+
+    #[test]
+    fn many_locations_are_decoded_once_and_emptied_in_their_order() {
+        let mut desk = Desk::new();
+        for number in 1..30 {
+            desk.harness.ok(CreateLocation { name: format!("{number:080}") });
+        }
+        let book = locations(&desk.harness.view()).unwrap();
+        let stocked = [LOOKED_UP_LOCATIONS - 1, LOOKED_UP_LOCATIONS, 20, 29].map(|at| book.locations[at].id);
+        for id in stocked {
+            desk.harness.ok(SetStock { sku: sku("TEA-1"), location: Some(id), on_hand: 2, if_on_hand: None });
+        }
+        let order = desk.place(lines(&[("TEA-1", 15)]));
+        let order = desk.order(order);
+        let taken = Vec::from_iter(order.lines[0].allocations.iter().map(|it| (it.location, it.quantity)));
+        assert_eq!(taken, [(desk.location, 10), (stocked[0], 2), (stocked[1], 2), (stocked[2], 1)]);
+        assert!(desk.try_place(lines(&[("TEA-1", 4)])).is_err());
+        assert!(Arc::ptr_eq(&book, &locations(&desk.harness.view()).unwrap()));
+    }
 }

@@ -101,7 +101,8 @@ pub(crate) fn move_stock(
 /// Moves the stock to the new SKU of a variant, with its thresholds.
 pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<(), Halt> {
     let cause = |note| Cause { reason: Reason::Transferred, order: None, note: Some(note) };
-    for location in inventory::queries::locations(&*ctx.tx)?.locations {
+    let book = inventory::queries::locations(&*ctx.tx)?;
+    for location in &book.locations {
         let from = (old.clone(), location.id);
         let to = (new.clone(), location.id);
         let Some(source) = ctx.tx.get::<Stock>(&from)? else { continue };

@@ -1,5 +1,7 @@
 //! Reads stock: rows, available units, and the movements of a row.
 
+use std::sync::Arc;
+
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::broker::queries::{Recorded, event_at};
@@ -11,8 +13,8 @@ use crate::pagination::{Found, MAX_LIMIT};
 use crate::time::Timestamp;
 
 /// Returns all locations; the first is the default.
-pub fn locations(read: &dyn ReadBytes) -> Result<LocationBook, Fault> {
-    Ok(read.get::<Locations>(&())?.unwrap_or_default())
+pub fn locations(read: &dyn ReadBytes) -> Result<Arc<LocationBook>, Fault> {
+    Ok(read.shared::<Locations, LocationBook>(&())?.unwrap_or_default())
 }
 
 /// Returns the rows of one SKU: at most one for each location.

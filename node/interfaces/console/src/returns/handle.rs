@@ -132,8 +132,8 @@ impl Subject {
             let added = chosen.iter().map(|sku| shelf.of_sku(sku)).collect::<Result<Vec<_>, _>>()?;
             let mut found = shelf.found(&words, &products.unwrap_or_default())?;
             found.retain(|offer| !chosen.contains(&offer.sku));
-            let places = if reader.may(Scope::StockRead) { locations(view)?.locations } else { Vec::new() };
-            let places = Vec::from_iter(places.into_iter().map(|place| (place.id, place.name)));
+            let book = if reader.may(Scope::StockRead) { locations(view)? } else { Default::default() };
+            let places = Vec::from_iter(book.locations.iter().map(|place| (place.id, &place.name)));
             let added = Vec::from_iter(added.into_iter().flatten());
             Ok(json!({"lines": lines, "added": added, "found": found, "locations": places}))
         });

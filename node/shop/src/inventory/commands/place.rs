@@ -7,7 +7,8 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::detail;
 use crate::ids::LocationId;
-use crate::inventory::{Levels, Locations, Stock, StockRow};
+use crate::inventory::queries::locations;
+use crate::inventory::{Levels, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
 use crate::version::ORPHANED_STOCK_SINCE;
 
@@ -26,7 +27,7 @@ pub(super) fn find(
     if !is_known {
         return Err(Rejection::at(Code::NotFound, "/sku", format!("there is no SKU {sku}")).into());
     }
-    let book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
+    let book = locations(&*ctx.tx)?;
     let found = match location {
         Some(id) => book.get(id).map(|location| location.id),
         None => book.default_location(),
@@ -43,7 +44,7 @@ pub(super) fn find(
 
 /// Rejects a change by staff that adds units at a closed location.
 pub(super) fn keep_closed(ctx: &Ctx<'_, '_>, id: LocationId, added: i64, pointer: &str) -> Result<(), Halt> {
-    let book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
+    let book = locations(&*ctx.tx)?;
     match book.get(id).filter(|location| location.details.is_closed && added > 0) {
         Some(closed) => {
             let detail = detail!("the location {name:?} is closed: reopen it first", name = closed.name);
