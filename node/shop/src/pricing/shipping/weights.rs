@@ -1,5 +1,7 @@
 //! Keeps goods without a weight from being shipped at the lightest rate.
 
+use std::collections::BTreeSet;
+
 use storage::{Read, ReadBytes};
 
 use super::Shipping;
@@ -27,12 +29,12 @@ pub(crate) fn check_weights(
         return Ok(());
     }
     let on_sale = before.filter(|product| product.status == Status::Published);
-    let was_weightless = |variant: &VariantContent| {
-        let mut stored = on_sale.iter().flat_map(|product| &product.variants);
-        stored.any(|old| {
-            old.details.lacks_weight() && (old.sku == variant.sku || old.options == variant.options)
-        })
-    };
+    let stored = on_sale.iter().flat_map(|product| &product.variants);
+    let weightless = Vec::from_iter(stored.filter(|old| old.details.lacks_weight()));
+    let skus = BTreeSet::from_iter(weightless.iter().map(|old| &old.sku));
+    let options = BTreeSet::from_iter(weightless.iter().map(|old| &old.options));
+    let was_weightless =
+        |variant: &VariantContent| skus.contains(&variant.sku) || options.contains(&variant.options);
     let is_new = |variant: &VariantContent| variant.details.lacks_weight() && !was_weightless(variant);
     let Some(at) = content.variants.iter().position(is_new) else { return Ok(()) };
     if !read.get::<Shipping>(&())?.is_some_and(|table| table.uses_weight()) {
