@@ -224,6 +224,9 @@ pub const COMPANY_GRANTS_SINCE: u32 = 12;
 pub const KEPT_DELETIONS_SINCE: u32 = 12;
 /// The files of a pre-order are recorded on its day.
 pub const RELEASED_FILES_SINCE: u32 = 12;
+/// A change of prices saves only the variants that it names. A change of a whole product fits into one command: it may write
+/// more keys, and several records of events and for its undo.
+pub const LARGE_PRODUCTS_SINCE: u32 = 12;
 /// Nodes commit their counts of [traffic](crate::traffic).
 pub const TRAFFIC_SINCE: u32 = 12;
 /// A shop can have 200 open locations, instead of 50 in all.

@@ -61,6 +61,10 @@ impl IndexedProduct {
         let found = self.by_sku.binary_search_by(|at| self.product.variants[*at].sku.cmp(sku));
         found.ok().map(|place| self.by_sku[place])
     }
+
+    pub(super) fn into_product(self) -> Product {
+        self.product
+    }
 }
 
 #[cfg(test)]

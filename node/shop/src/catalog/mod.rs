@@ -31,6 +31,7 @@ pub mod sku_history;
 mod slug;
 #[cfg(test)]
 mod tests;
+mod variant_edits;
 
 pub use category::{Categories, Category, CategoryDetails, CategorySort, Condition};
 pub use commands::*;
@@ -67,3 +68,4 @@ pub use queries::{
 pub use save::check_product;
 pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, SaleTerms, Sku, SkuRecord, Skus};
 pub use slug::{MAX_SLUG_CHARS, ParseSlugError, Slug};
+pub(crate) use variant_edits::VariantEdits;

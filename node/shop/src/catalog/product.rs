@@ -131,6 +131,19 @@ pub struct Variant {
 
 extended!(Variant: id sku options prices [backorder: details]);
 
+impl Variant {
+    /// Returns the part of the variant that its author sets.
+    pub fn content(&self) -> VariantContent {
+        VariantContent {
+            sku: self.sku.clone(),
+            options: self.options.clone(),
+            prices: self.prices.clone(),
+            backorder: self.backorder,
+            details: self.details.clone(),
+        }
+    }
+}
+
 impl Product {
     /// Returns the record that an order reads for one of the variants.
     pub fn sku_record(&self, id: ProductId, variant: &Variant) -> SkuRecord {
@@ -161,13 +174,6 @@ impl Product {
 
     /// Returns the part of the product that its author sets.
     pub fn content(&self) -> Content {
-        let variant = |variant: &Variant| VariantContent {
-            sku: variant.sku.clone(),
-            options: variant.options.clone(),
-            prices: variant.prices.clone(),
-            backorder: variant.backorder,
-            details: variant.details.clone(),
-        };
         Content {
             title: self.title.clone(),
             slug: self.slug.clone(),
@@ -178,7 +184,7 @@ impl Product {
             vendor: self.vendor.clone(),
             tags: self.tags.clone(),
             options: self.options.clone(),
-            variants: self.variants.iter().map(variant).collect(),
+            variants: self.variants.iter().map(Variant::content).collect(),
             images: self.images.clone(),
             details: self.details.clone(),
         }

@@ -30,6 +30,42 @@ pub fn save(
     content: &Content,
     pointer: &str,
 ) -> Result<Product, Halt> {
+    let product = revise(ctx, id, before, content, pointer)?;
+    ctx.tx.put::<Products>(&id, &product)?;
+    Ok(product)
+}
+
+/// Writes a new revision in which the variants at these positions have new contents, unless they have them already. They
+/// keep their SKUs. The other variants are neither checked nor compared.
+pub(super) fn save_variants(
+    ctx: &mut Ctx<'_, '_>,
+    id: ProductId,
+    mut before: Product,
+    changed: BTreeMap<usize, VariantContent>,
+) -> Result<(), Halt> {
+    let positions = Vec::from_iter(changed.keys().copied());
+    let mut variants = std::mem::take(&mut before.variants);
+    before.variants = positions.iter().map(|at| variants[*at].clone()).collect();
+    let content = Content { variants: changed.into_values().collect(), ..before.content() };
+    if before.has(&content) {
+        return Ok(());
+    }
+    let mut product = revise(ctx, id, Some(&before), &content, "")?;
+    for (at, variant) in positions.into_iter().zip(product.variants) {
+        variants[at] = variant;
+    }
+    product.variants = variants;
+    Ok(ctx.tx.put::<Products>(&id, &product)?)
+}
+
+/// Returns the new revision, and writes everything but its own record.
+fn revise(
+    ctx: &mut Ctx<'_, '_>,
+    id: ProductId,
+    before: Option<&Product>,
+    content: &Content,
+    pointer: &str,
+) -> Result<Product, Halt> {
     check_product(&*ctx.tx, before, content, pointer, ctx.active_version)?;
     let stored = before.iter().flat_map(|product| &product.variants).flat_map(|it| &it.details.price_rules);
     let stored = stored.flat_map(|rule| &rule.areas);
@@ -42,7 +78,6 @@ pub fn save(
     let product = build(ctx, before, content);
     index(ctx, id, before, &product)?;
     write_skus(ctx, id, before, &product, pointer)?;
-    ctx.tx.put::<Products>(&id, &product)?;
     if let Some(before) = before {
         crate::email::pre_orders::product_saved(ctx, id, before, &product)?;
     }

@@ -1,11 +1,8 @@
-use std::collections::btree_map::{BTreeMap, Entry};
-
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::catalog::{Content, Product, Products, Sku, Skus, save};
+use crate::catalog::{Sku, Skus, VariantEdits};
 use crate::command::Execute;
-use crate::ids::ProductId;
 use crate::inventory::SetStock;
 use crate::money::{Currency, Money};
 use crate::rejection::Refusals;
@@ -32,7 +29,7 @@ pub struct PriceEdit {
 
 impl Execute for EditVariants {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let mut changed = BTreeMap::new();
+        let mut changed = VariantEdits::default();
         let mut refusals = Refusals::default();
         for (at, edit) in self.prices.iter().enumerate() {
             refusals.note("/prices", at, edit.apply(ctx, &mut changed))?;
@@ -41,30 +38,18 @@ impl Execute for EditVariants {
             refusals.note("/stock", at, count.execute(ctx))?;
         }
         refusals.finish()?;
-        for (id, (content, before)) in changed.iter().filter(|(_, (content, before))| !before.has(content)) {
-            save::save(ctx, *id, Some(before), content, "")?;
+        for (id, product) in changed.into_products() {
+            product.save(ctx, id)?;
         }
         Ok(Outcome::Done)
     }
 }
 
 impl PriceEdit {
-    fn apply(
-        &self,
-        ctx: &Ctx<'_, '_>,
-        changed: &mut BTreeMap<ProductId, (Content, Product)>,
-    ) -> Result<(), Halt> {
+    fn apply(&self, ctx: &Ctx<'_, '_>, changed: &mut VariantEdits) -> Result<(), Halt> {
         let missing = || Rejection::at(Code::NotFound, "/sku", format!("there is no SKU {}", self.sku));
         let id = ctx.tx.get::<Skus>(&self.sku)?.ok_or_else(missing)?.product;
-        let (content, _) = match changed.entry(id) {
-            Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(place) => {
-                let product = ctx.tx.get::<Products>(&id)?.ok_or_else(missing)?;
-                place.insert((product.content(), product))
-            }
-        };
-        let variant =
-            content.variants.iter_mut().find(|variant| variant.sku == self.sku).ok_or_else(missing)?;
+        let variant = changed.variant(ctx, id, &self.sku)?.ok_or_else(missing)?;
         let prices = if self.is_compare_at { &mut variant.details.compare_at } else { &mut variant.prices };
         let place = prices.iter().position(|price| price.currency == self.currency);
         if self.if_amount.is_some_and(|expected| expected != place.map(|at| prices[at].amount)) {

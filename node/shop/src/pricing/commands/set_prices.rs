@@ -1,21 +1,17 @@
-use std::collections::btree_map::{BTreeMap, Entry};
-
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::catalog::{MAX_PRICE_RULES, Products, Sku, Skus, Slug, save};
+use crate::catalog::{Content, MAX_PRICE_RULES, Sku, Skus, Slug, VariantEdits};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
 use crate::pricing::{PriceRule, check_areas};
 use crate::rejection::{Halt, Rejection};
-use crate::version::COMPRESSED_COMMANDS_SINCE;
+use crate::version::LARGE_PRODUCTS_SINCE;
 
-/// A product that is changed travels whole, in a log entry of at most 256 KiB.
+/// Below [`LARGE_PRODUCTS_SINCE`], a product that is changed travels whole, in a log entry of at most 256 KiB.
 const MAX_PRODUCT_BYTES: usize = 240 * 1024;
-/// Price rules compress to much less than half. An import stores a product twice, in one record of at most 1 MiB.
-const MAX_COMPRESSED_PRODUCT_BYTES: usize = 440 * 1024;
 
 /// Replaces the price rules of variants: of all that are named, or of none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,7 +23,7 @@ pub struct SetPrices {
 
 impl Execute for SetPrices {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let mut changed = BTreeMap::new();
+        let mut changed = VariantEdits::default();
         for (at, (sku, rules)) in self.variants.iter().enumerate() {
             let refuse = |code, member: &str, detail: String| {
                 Rejection::at(code, format!("/variants/{at}/{member}"), detail)
@@ -42,15 +38,7 @@ impl Execute for SetPrices {
                 )
                 .into());
             }
-            let (content, _) = match changed.entry(record.product) {
-                Entry::Occupied(known) => known.into_mut(),
-                Entry::Vacant(place) => {
-                    let product = ctx.tx.get::<Products>(&record.product)?.ok_or_else(missing)?;
-                    place.insert((product.content(), product))
-                }
-            };
-            let variant =
-                content.variants.iter_mut().find(|variant| variant.sku == *sku).ok_or_else(missing)?;
+            let variant = changed.variant(ctx, record.product, sku)?.ok_or_else(missing)?;
             let kept = &mut variant.details.price_rules;
             let areas = rules.iter().flat_map(|rule| &rule.areas);
             check_areas(
@@ -71,18 +59,21 @@ impl Execute for SetPrices {
                 .into());
             }
         }
-        let is_compressed = ctx.active_version >= COMPRESSED_COMMANDS_SINCE;
-        let most = if is_compressed { MAX_COMPRESSED_PRODUCT_BYTES } else { MAX_PRODUCT_BYTES };
-        for (id, (content, before)) in changed.iter().filter(|(_, (content, before))| !before.has(content)) {
-            if storage::encode(content)?.len() > most.max(storage::encode(&before.content())?.len()) {
-                let detail = format!(
-                    "product {} would have too many price rules to be edited: use a promotion",
-                    content.slug
-                );
-                return Err(Rejection::new(Code::LimitReached, detail).into());
+        for (id, product) in changed.into_products() {
+            if ctx.active_version < LARGE_PRODUCTS_SINCE {
+                check_size(&product.contents())?;
             }
-            save::save(ctx, *id, Some(before), content, "")?;
+            product.save(ctx, id)?;
         }
         Ok(Outcome::Done)
     }
+}
+
+fn check_size([before, after]: &[Content; 2]) -> Result<(), Halt> {
+    if storage::encode(after)?.len() > MAX_PRODUCT_BYTES.max(storage::encode(before)?.len()) {
+        let detail =
+            format!("product {} would have too many price rules to be edited: use a promotion", after.slug);
+        return Err(Rejection::new(Code::LimitReached, detail).into());
+    }
+    Ok(())
 }
