@@ -9,7 +9,8 @@ use rusqlite::types::Value;
 use shop::Code;
 use storage::{Raw, Watch};
 
-use crate::record::{self, Record, Statements, are_same};
+use crate::difference::are_same;
+use crate::record::{self, Record, Statements};
 use crate::reports::daily;
 use crate::search::derived;
 use crate::tables::SOURCES;

@@ -121,6 +121,7 @@ pub(crate) struct Statements {
     select_rowid: String,
     pub insert: String,
     pub delete: String,
+    delete_row: String,
 }
 
 impl Statements {
@@ -131,6 +132,7 @@ impl Statements {
         let conditions = owner.iter().map(|column| format!("{column} = ?")).collect::<Vec<_>>();
         let of_owner =
             if owner.is_empty() { String::new() } else { format!("WHERE {}", conditions.join(" AND ")) };
+        let key = table.key.iter().map(|column| format!("{column} = ?")).collect::<Vec<_>>();
         let values = vec!["?"; table.columns.len()].join(", ");
         Statements {
             table,
@@ -141,6 +143,7 @@ impl Statements {
                 false => format!("INSERT INTO {name} VALUES ({values})"),
             },
             delete: format!("DELETE FROM {name} {of_owner}"),
+            delete_row: format!("DELETE FROM {name} WHERE {}", key.join(" AND ")),
             of_owner,
         }
     }
@@ -151,14 +154,16 @@ impl Statements {
         db.prepare_cached(&self.select)?.query_map(params_from_iter(owner), values)?.collect()
     }
 
+    /// Deletes one stored row by its key, which a full-text table does not have.
+    pub fn delete_row(&self, db: &Connection, row: &[Value]) -> rusqlite::Result<()> {
+        let cell = |name: &&str| row.get(self.table.columns.iter().position(|column| column.name == *name)?);
+        let key = self.table.key.iter().filter_map(cell);
+        db.prepare_cached(&self.delete_row)?.execute(params_from_iter(key)).map(drop)
+    }
+
     /// Returns the `rowid` of a record's row.
     pub fn rowid(&self, db: &Connection, owner: &[Value]) -> rusqlite::Result<Option<i64>> {
         let mut select = db.prepare_cached(&self.select_rowid)?;
         select.query_map(params_from_iter(owner), |row| row.get(0))?.next().transpose()
     }
-}
-
-/// Returns whether two lists have the same rows, in any order.
-pub(crate) fn are_same(one: &[Row], other: &[Row]) -> bool {
-    one == other || one.len() == other.len() && one.iter().all(|row| other.contains(row))
 }

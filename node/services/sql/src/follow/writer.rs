@@ -10,8 +10,9 @@ use storage::Raw;
 
 use super::hashes;
 use super::position::Position;
+use crate::difference::Difference;
 use crate::lists::sale_counts;
-use crate::record::{Record, Statements, are_same};
+use crate::record::{Record, Statements};
 use crate::reports::{daily, stock_values};
 use crate::schema::{self, Row, Table};
 use crate::search::derived;
@@ -220,7 +221,7 @@ impl Writer {
             let statements = &self.statements[table];
             let owner = [Value::Integer(rowid)];
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
-            replace(&self.db, statements, &owner, &stored, &rows)?;
+            replace(&self.db, statements, &owner, &stored, &Difference::of(&stored, &rows))?;
         }
         Ok(())
     }
@@ -252,13 +253,14 @@ impl Writer {
             } else if position == 0 && tables.iter().any(|table| table.is_full_text()) {
                 rowid = statements.rowid(db, &record.owner)?;
             }
-            replace(db, statements, &record.owner, &stored, &rows)?;
+            let difference = Difference::of(&stored, &rows);
+            replace(db, statements, &record.owner, &stored, &difference)?;
             if position == 0 && age == Age::New && !rows.is_empty() {
                 rowid = Some(db.last_insert_rowid());
             }
             if let Some(changes) = changes {
                 changes.search.note(table, &stored, &rows);
-                changes.stock.note(table, &stored, &rows);
+                changes.stock.note(table, &difference);
                 changes.sales.note(table, &stored, &rows);
                 changes.sums.iter_mut().try_for_each(|sums| sums.note(table, &stored, &rows))?;
             }
@@ -270,19 +272,20 @@ impl Writer {
     }
 }
 
-/// Replaces the `stored` rows of one record in one table.
+/// Writes the difference to the `stored` rows of one record in one table.
 fn replace(
     db: &Connection,
     statements: &Statements,
     owner: &[Value],
     stored: &[Row],
-    rows: &[Row],
+    difference: &Difference<'_>,
 ) -> rusqlite::Result<()> {
     let table = statements.table;
-    if are_same(stored, rows) {
+    if difference.is_empty() {
         return Ok(());
     }
-    if let ([before], [after]) = (stored, rows) {
+    let Difference { removed, added } = difference;
+    if let ([_], &[before], &[after]) = (stored, removed.as_slice(), added.as_slice()) {
         // An update keeps the `rowid`, and leaves the indexes of other columns alone.
         let changed = || table.columns.iter().zip(after).zip(before).filter(|((_, new), old)| new != old);
         let mut update = String::with_capacity(256);
@@ -295,12 +298,14 @@ fn replace(
             .execute(params_from_iter(changed().map(|((_, new), _)| new).chain(owner)))?;
         return Ok(());
     }
-    if !stored.is_empty() {
+    if removed.len() < stored.len() {
+        removed.iter().try_for_each(|row| statements.delete_row(db, row))?;
+    } else if !stored.is_empty() {
         db.prepare_cached(&statements.delete)?.execute(params_from_iter(owner))?;
     }
     let mut insert = db.prepare_cached(&statements.insert)?;
     let rowid = if table.is_full_text() { owner } else { &[] };
-    rows.iter().try_for_each(|row| insert.execute(params_from_iter(rowid.iter().chain(row))).map(drop))
+    added.iter().try_for_each(|&row| insert.execute(params_from_iter(rowid.iter().chain(row))).map(drop))
 }
 
 fn has_personal_data(table: &Table, rows: &[Row]) -> bool {
@@ -313,4 +318,63 @@ fn layout() -> String {
     let tables: String = schema::tables().map(|table| table.create() + &table.create_indexes()).collect();
     let hash = xxhash_rust::xxh3::xxh3_64((tables + hashes::CREATE + &EXTRA.concat()).as_bytes());
     format!("{} {REVISION} {hash:016x}", env!("CARGO_PKG_VERSION"))
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::catalog::fixtures::{create, with_variants};
+    use shop::catalog::{Products, UpdateProduct};
+    use shop::inventory::{CreateLocation, SetStock, Stock};
+    use shop::money::Money;
+    use shop::testing::Harness;
+    use storage::{Direction, KeyRange, Raw, ReadBytes, TableId};
+
+    use super::{Position, Writer};
+    use crate::search::derived;
+
+    fn records(harness: &Harness, table: TableId) -> Vec<(Raw, Raw)> {
+        let view = harness.view();
+        let all = view.scan_bytes(KeyRange::everything(), Direction::Forward).map(Result::unwrap);
+        all.filter(|(key, _)| table.has_whole_key(key)).collect()
+    }
+
+    /// Returns how many rows a change of one price writes.
+    fn rows_written(variants: usize) -> u64 {
+        let mut harness = Harness::new();
+        harness.ok(CreateLocation { name: "Main".into() });
+        let mut content = with_variants(variants);
+        for variant in &mut content.variants {
+            variant.prices.push(Money::new(500, "CHF".parse().unwrap()));
+        }
+        let (id, product) = create(&mut harness, content.clone());
+        for variant in product.variants {
+            harness.ok(SetStock { sku: variant.sku, location: None, on_hand: 3, if_on_hand: None });
+        }
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("model");
+        let position = Position { index: 1, newest: 1, digest: None };
+        let mut writer = Writer::create(&file).unwrap();
+        for table in [TableId::of::<Products>(), TableId::of::<Stock>()] {
+            writer.load(&records(&harness, table)).unwrap();
+        }
+        writer.finish(&position).unwrap();
+
+        content.variants[1].prices[0].amount = 1;
+        harness.ok(UpdateProduct { id, if_revision: 1, content });
+        let changed = records(&harness, TableId::of::<Products>());
+        let mut writer = Writer::open(&file).unwrap();
+        writer.update(changed.iter().map(|(key, value)| (&**key, Some(value))), &position).unwrap();
+        let cheap: u64 = writer
+            .db
+            .query_one("SELECT count(*) FROM prices WHERE amount = 1", [], |row| row.get(0))
+            .unwrap();
+        assert_eq!(cheap, 1);
+        assert!(derived::differences(&writer.db).unwrap().iter().all(|(_, rows)| *rows == 0));
+        writer.db.total_changes()
+    }
+
+    #[test]
+    fn a_change_of_one_price_does_not_write_the_rows_of_other_variants() {
+        assert!(rows_written(100) < 2 * rows_written(3));
+    }
 }

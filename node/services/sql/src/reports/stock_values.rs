@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use rusqlite::Connection;
 
+use crate::difference::Difference;
 use crate::schema::{Row, Table};
 use crate::search::derived::{number, text};
 
@@ -80,17 +81,17 @@ pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
 pub(crate) struct Changes(BTreeSet<String>);
 
 impl Changes {
-    /// Notes the rows that one record has in one table, before and after the batch.
-    pub fn note(&mut self, table: &Table, before: &[Row], after: &[Row]) {
-        let on_hand = |rows: &[Row]| rows.first().map(|row| number(table, row, "on_hand"));
+    /// Notes how the batch changes the rows of one record in one table.
+    pub fn note(&mut self, table: &Table, Difference { removed, added }: &Difference<'_>) {
+        let on_hand = |rows: &[&Row]| rows.first().map(|row| number(table, row, "on_hand"));
         let has_changed = match table.name {
             // An order changes other columns.
-            "stock" => on_hand(before) != on_hand(after),
-            "variants" | "prices" => before != after,
+            "stock" => on_hand(removed) != on_hand(added),
+            "variants" | "prices" => true,
             _ => false,
         };
         if has_changed {
-            self.0.extend(before.iter().chain(after).map(|row| text(table, row, "sku").to_owned()));
+            self.0.extend(removed.iter().chain(added).map(|row| text(table, row, "sku").to_owned()));
         }
     }
 
