@@ -12,7 +12,7 @@ use crate::broker::Events;
 use crate::codes::Code;
 use crate::command::{Command, Dedupe, Envelope};
 use crate::ctx::Ctx;
-use crate::event::{Answer, Batch, Counters};
+use crate::event::{Answer, Batch, Counters, Event};
 use crate::idempotency::replies::{ReplySlot, kept};
 use crate::idempotency::{StoredOutcome, StoredReply};
 use crate::ids::IdSource;
@@ -24,7 +24,9 @@ use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::storefront::execute_recording_edits;
 use crate::time::Timestamp;
-use crate::version::{AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, IMAGE_REMOVAL_SINCE, MORE_KEYS_SINCE};
+use crate::version::{
+    AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, IMAGE_REMOVAL_SINCE, LARGE_PRODUCTS_SINCE, MORE_KEYS_SINCE,
+};
 use crate::{Actor, audit, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
@@ -33,9 +35,13 @@ pub const KEY_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 pub const REQUEST_KEPT_MILLIS: u64 = 10 * 60 * 1_000;
 /// The maximum number of keys that one command may change below active version 8.
 pub const MAX_KEYS_PER_COMMAND: usize = 1_000;
-/// The maximum number of keys from active version 8 on: enough to replace all variants of the largest
-/// product.
+/// The maximum number of keys from active version 8 on.
 const MORE_KEYS_PER_COMMAND: usize = 5_000;
+/// The maximum number of keys from active version 12 on: enough to give all variants of the largest product new SKUs, with
+/// their stock and their earlier prices.
+const MOST_KEYS_PER_COMMAND: usize = 20_000;
+/// This many events of a product fit into one record, even with the longest SKUs.
+const EVENTS_PER_PART: usize = 1_000;
 
 /// What the log says about an entry, besides its command.
 #[derive(Debug, Clone, Copy)]
@@ -207,7 +213,7 @@ impl Shop {
         if let (Some(authority), Some(batch)) = (&envelope.authority, &batch) {
             authority.check_money(&*tx, &envelope.command, &batch.events)?;
         }
-        store_events(tx, counters, envelope, batch.as_mut(), &outcome)?;
+        store_events(tx, entry, counters, envelope, batch.as_mut(), &outcome)?;
         if let Some(slot) = slot {
             store_reply(tx, entry, slot, counters, batch.as_ref(), &outcome)?;
         }
@@ -317,6 +323,7 @@ fn check_actor(tx: &Txn<'_>, actor: Actor) -> Result<(), Halt> {
 /// to request ids need no place there: their keys are in time order, and are kept for minutes only.
 fn store_events(
     tx: &mut Txn<'_>,
+    entry: &EntryInfo,
     before: Counters,
     envelope: &Envelope,
     batch: Option<&mut Batch>,
@@ -326,7 +333,35 @@ fn store_events(
     if matches!(envelope.dedupe, Dedupe::Key { .. }) {
         batch.answer = Some(Answer::of(outcome)?);
     }
-    tx.insert::<Events>(&before.next_seq, batch)
+    // Emails and an order's history expect all events of an order's command in one record.
+    let may_split = |batch: &Batch| {
+        entry.active_version >= LARGE_PRODUCTS_SINCE
+            && batch.events.iter().any(|event| matches!(event, Event::Catalog(_)))
+    };
+    match tx.insert::<Events>(&before.next_seq, batch) {
+        Err(Fault::TooLarge { .. }) if may_split(batch) => {
+            batch.answer = None;
+            store_in_parts(tx, before.next_seq, batch)
+        }
+        stored => stored,
+    }
+}
+
+/// Stores events that are too many for one record as several batches of the same request.
+fn store_in_parts(tx: &mut Txn<'_>, mut first_seq: u64, batch: &Batch) -> Result<(), Fault> {
+    for events in batch.events.chunks(EVENTS_PER_PART) {
+        let next_seq = first_seq + events.len() as u64;
+        let part = Batch {
+            events: events.to_vec(),
+            counters: Counters { next_seq, ..batch.counters },
+            answer: None,
+            tracestate: batch.tracestate.clone(),
+            ..*batch
+        };
+        tx.insert::<Events>(&first_seq, &part)?;
+        first_seq = next_seq;
+    }
+    Ok(())
 }
 
 fn store_reply(
@@ -346,7 +381,11 @@ fn store_reply(
 }
 
 fn check_size(tx: &Txn<'_>, active_version: u32) -> Result<(), Rejection> {
-    let most = if active_version >= MORE_KEYS_SINCE { MORE_KEYS_PER_COMMAND } else { MAX_KEYS_PER_COMMAND };
+    let most = match active_version {
+        ..MORE_KEYS_SINCE => MAX_KEYS_PER_COMMAND,
+        MORE_KEYS_SINCE..LARGE_PRODUCTS_SINCE => MORE_KEYS_PER_COMMAND,
+        LARGE_PRODUCTS_SINCE.. => MOST_KEYS_PER_COMMAND,
+    };
     if tx.changed_keys() > most {
         let detail = format!("the command changes {} keys, but the maximum is {most}", tx.changed_keys());
         return Err(Rejection::new(Code::CommandTooLarge, detail));

@@ -71,7 +71,7 @@ codes! {
     OutcomeUnknown, "outcome_unknown", 503, "The request may or may not have been executed", "Retry with the same Idempotency-Key. The request is executed at most once.";
     Overloaded, "overloaded", 503, "This node is overloaded", "Retry after the number of seconds in the Retry-After header.";
     IndexNotReached, "index_not_reached", 503, "This replica did not reach Shopnode-Min-Index in time", "Retry, or use another node.";
-    CommandTooLarge, "command_too_large", 413, "The change is too large for one command", "Split the change. A command is limited to 1 MiB, to 256 KiB once compressed, and to 5,000 changed keys.";
+    CommandTooLarge, "command_too_large", 413, "The change is too large for one command", "Split the change. A command is limited to 1 MiB, to 256 KiB once compressed, and to 20,000 changed keys.";
     Internal, "internal", 500, "Internal server error", "Report the request_id to the operator. The node's log has the cause.";
     StorageFault, "storage_fault", 503, "This node is shutting down after a storage failure", "Use another node. The operator can find the cause in this node's log.";
     WebhookSignature, "webhook_signature", 400, "The webhook signature is missing, invalid or too old", "Check that both sides use the same endpoint secret, and that their clocks are correct.";

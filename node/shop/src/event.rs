@@ -1,5 +1,6 @@
 //! Events, in commit order. The events of one command are stored once, together, under the first of their
-//! gapless sequence numbers. Kafka calls that a record batch under its base offset.
+//! gapless sequence numbers. Kafka calls that a record batch under its base offset. Only a change of
+//! products that is too large for one record has several batches.
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Value, codec};

@@ -1,6 +1,6 @@
 //! Keeps a large order small enough for the rest of its life.
 //!
-//! A record and a batch of events have at most 1 MiB each, and a command changes at most 5,000 keys. An order that only just fits
+//! A record and a batch of events have at most 1 MiB each, and a command changes a limited number of keys. An order that only just fits
 //! could be placed, but never paid or canceled. So its lines may use half, and the rest is for payments, shipments and returns.
 
 use crate::order::{Order, max_lines};

@@ -21,6 +21,8 @@ mod record_image_size;
 mod record_image_upload;
 mod save_product;
 #[cfg(test)]
+mod size_tests;
+#[cfg(test)]
 mod stock_tests;
 mod update_category;
 mod update_product;
