@@ -52,12 +52,14 @@ pub enum Part {
     File,
     Changes,
     Errors,
+    /// The [`Written::before`] of large changes, each as an [`Item::Piece`] under the number of its change.
+    Earlier,
 }
 
 /// Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Item {
-    /// A piece of the file.
+    /// A piece of the file, or an item of [`Part::Earlier`].
     Piece(Vec<u8>),
     /// A change that a dry run has found, as JSON. Only the node reads it.
     Preview(String),
@@ -85,7 +87,8 @@ pub struct Written {
     pub table: u8,
     /// The encoded key.
     pub key: Vec<u8>,
-    /// The stored bytes; `None` if there was no record.
+    /// The stored bytes; `None` if there was no record. They are stored as empty if [`Part::Earlier`] has them, and the
+    /// [queries](super::queries) put them back.
     pub before: Option<Vec<u8>>,
     pub after: Option<Vec<u8>>,
 }

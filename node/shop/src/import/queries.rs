@@ -3,7 +3,7 @@
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::JobId;
-use crate::import::{Import, Imports, ImportsByExpiry, Item, Items, Part};
+use crate::import::{Import, Imports, ImportsByExpiry, Item, Items, Part, Written};
 use crate::pagination::Found;
 use crate::time::Timestamp;
 
@@ -26,7 +26,24 @@ pub fn imports(
 }
 
 pub fn item(read: &dyn ReadBytes, id: JobId, part: Part, number: u32) -> Result<Option<Item>, Fault> {
-    read.get::<Items>(&(id, part as u8, number))
+    let stored = read.get::<Items>(&(id, part as u8, number))?;
+    stored.map(|item| complete(read, id, number, item)).transpose()
+}
+
+/// Gives a large change its earlier record back.
+fn complete(read: &dyn ReadBytes, id: JobId, number: u32, mut item: Item) -> Result<Item, Fault> {
+    if let Item::Written(Written { before: Some(before), .. }) = &mut item
+        && before.is_empty()
+    {
+        let Some(Item::Piece(bytes)) = read.get::<Items>(&(id, Part::Earlier as u8, number))? else {
+            return Err(Fault::corrupt(
+                "an import",
+                format!("change {number} of {id} lacks its earlier record"),
+            ));
+        };
+        *before = bytes;
+    }
+    Ok(item)
 }
 
 /// Returns the items of a part with their numbers, in order.
@@ -42,7 +59,10 @@ pub fn items(
         Some(after) => span.resume_after(&(id, part as u8, after)),
         None => span,
     };
-    Found::of(read.scan(span).map(|row| row.map(|((_, _, number), item)| (number, item))), limit)
+    let rows = read.scan(span).map(|row| {
+        row.and_then(|((_, _, number), item)| complete(read, id, number, item).map(|item| (number, item)))
+    });
+    Found::of(rows, limit)
 }
 
 /// Returns the key of the import that expired first, if any has.

@@ -83,6 +83,23 @@ fn a_repeated_step_is_recorded_once_and_undone_once() {
 }
 
 #[test]
+fn a_product_that_fills_more_than_half_a_record_is_imported_again() {
+    let mut harness = harness();
+    harness.active_version = 12;
+    let id = create(&mut harness, false, None);
+    for letter in ["a", "b"] {
+        let mut content = tea("tea", "TEA-1");
+        content.description = letter.repeat(600_000);
+        harness.ok(step(id, UpsertProducts { products: vec![content] }));
+    }
+    let view = harness.view();
+    let items = queries::items(&view, id, Part::Changes, None, 10).unwrap().items;
+    let [_, (_, Item::Written(created)), (number, changed)] = items.as_slice() else { panic!("other items") };
+    assert!(matches!(changed, Item::Written(written) if written.before == created.after));
+    assert!(queries::item(&view, id, Part::Changes, *number).unwrap().as_ref() == Some(changed));
+}
+
+#[test]
 fn only_one_job_follows_another_unless_it_fails() {
     let mut harness = harness();
     let preview = create(&mut harness, true, None);

@@ -5,6 +5,7 @@ use crate::audit::execute_inner;
 use crate::command::Execute;
 use crate::ids::JobId;
 use crate::import::{Imports, Item, Items, Part, Written};
+use crate::version::LARGE_PRODUCTS_SINCE;
 use crate::{Code, Command, Ctx, Halt, Outcome, Rejection, catalog, detail, tables};
 
 /// The tables whose records an undo restores. The others that an import writes follow from these.
@@ -17,6 +18,9 @@ const RECORDED: [u8; 7] = [
     tables::STOREFRONT,
     tables::PAST_ORDERS,
 ];
+
+/// The most bytes of a record before and after its change that one item has.
+const MAX_ITEM_BYTES: usize = 1_000 * 1024;
 
 /// Executes a command of an import, and stores the records that it changes as they were before and after.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,7 +70,14 @@ impl Execute for Step {
         if written.is_empty() {
             return Ok(outcome);
         }
-        for written in written {
+        for mut written in written {
+            if ctx.active_version >= LARGE_PRODUCTS_SINCE
+                && let (Some(before), Some(after)) = (&mut written.before, &written.after)
+                && before.len() + after.len() > MAX_ITEM_BYTES
+            {
+                let earlier = Item::Piece(std::mem::take(before));
+                ctx.tx.put::<Items>(&(self.id, Part::Earlier as u8, import.written), &earlier)?;
+            }
             ctx.tx.put::<Items>(&(self.id, Part::Changes as u8, import.written), &Item::Written(written))?;
             import.written = import.written.saturating_add(1);
         }
