@@ -644,7 +644,11 @@ async fn a_product_larger_than_a_log_entry_is_created_and_archived() {
     let product = json!({"title": "Large", "options": ["a", "b", "c"], "variants": variants});
     let created = harness.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
     let line = format!("PATCH /admin/v1/products/{}", created["id"].as_str().unwrap());
-    harness.admin(&line, &["if-match: *"], r#"{"title": "Old", "status": "archived"}"#).await.expect(200);
+    let before = harness.core.log_bytes.load(Ordering::Relaxed);
+    let patch = r#"{"title": "Old", "status": "archived"}"#;
+    let archived = harness.admin(&line, &["if-match: *"], patch).await.expect(200);
+    assert_eq!(archived["variants"], created["variants"]);
+    assert!(harness.core.log_bytes.load(Ordering::Relaxed) - before < 16 << 10);
 }
 
 #[tokio::test]

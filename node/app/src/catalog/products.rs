@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 use shop::catalog::{
-    Content, CreateProduct, OldSlugs, Product, ProductDetails, SaveProduct, Slug, Status, UpdateProduct,
-    product, product_id,
+    Content, OldSlugs, Product, ProductDetails, SaveProduct, Slug, Status, product, product_id,
 };
 use shop::ids::ProductId;
 use shop::inventory::queries::is_orderable;
@@ -39,7 +38,7 @@ pub async fn create_product(
 ) -> Result<CommandResult, Problem> {
     let mut content = input.clone().content()?;
     content.details = Box::pin(check_values(call, content.details, &ProductDetails::default())).await?;
-    save(call, None, content, &input, fingerprint).await
+    save(call, None, None, content, &input, fingerprint).await
 }
 
 /// Updates a product with a merge patch. The request must have `If-Match`.
@@ -99,12 +98,13 @@ pub async fn replace_product(
     let revision = expected_revision(&call.headers)?.revision(current.revision);
     let mut content = input.clone().replacing(id, current)?.content;
     content.details = Box::pin(check_values(call, content.details, &current.details)).await?;
-    save(call, Some((id, revision)), content, &input, fingerprint).await
+    save(call, Some((id, revision)), Some(current), content, &input, fingerprint).await
 }
 
 async fn save(
     call: &Call,
     replaces: Option<(ProductId, u64)>,
+    current: Option<&Product>,
     content: Content,
     input: &ProductInput,
     fingerprint: [u8; 32],
@@ -135,16 +135,14 @@ async fn save(
     if content.details.ships_from.is_some() {
         Box::pin(crate::invoices::settings::follow_time_zone(call)).await?;
     }
-    if stock.is_empty() && renamed.is_empty() {
-        return match replaces {
-            Some((id, if_revision)) => {
-                call.execute(UpdateProduct { id, if_revision, content }, fingerprint).await
-            }
-            None => call.execute(CreateProduct { content }, fingerprint).await,
-        };
+    let has_stock = !stock.is_empty() || !renamed.is_empty();
+    let command = SaveProduct { replaces, content, stock, renamed, unchanged: Vec::new() }
+        .into_command(current, call.app.health.active_version());
+    if !has_stock {
+        return call.execute(command, fingerprint).await;
     }
     authorize_stock(call)?;
-    call.execute(SaveProduct { replaces, content, stock, renamed }, fingerprint).await.map_err(|problem| {
+    call.execute(command, fingerprint).await.map_err(|problem| {
         repoint(problem, |pointer| {
             let place = |list, places: &[String]| {
                 let (at, within) = item_of(pointer, list)?;

@@ -69,7 +69,13 @@ impl Desk {
         content.variants[0].sku = sku(new);
         let replaces = Some((id, product.revision));
         let renamed = vec![(sku(old), sku(new))];
-        self.harness.ok(crate::catalog::SaveProduct { replaces, content, stock: Vec::new(), renamed });
+        self.harness.ok(crate::catalog::SaveProduct {
+            replaces,
+            content,
+            stock: Vec::new(),
+            renamed,
+            unchanged: Vec::new(),
+        });
     }
 
     /// Writes a record directly, without a command.

@@ -86,7 +86,13 @@ pub fn play_with_emails() -> Vec<Entry> {
     player.ok(ListPreOrders { fence: fence(), orders: 150 });
     buy(&mut player);
     content.details.ships_from = "2036-12-15".parse().ok();
-    player.ok(SaveProduct { replaces: Some((id, 1)), content, stock: Vec::new(), renamed: Vec::new() });
+    player.ok(SaveProduct {
+        replaces: Some((id, 1)),
+        content,
+        stock: Vec::new(),
+        renamed: Vec::new(),
+        unchanged: Vec::new(),
+    });
     player.ok(CheckPreOrders { fence: fence(), sends_mail: true });
     player.into_entries()
 }

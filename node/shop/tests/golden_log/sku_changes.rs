@@ -41,6 +41,7 @@ pub fn play() -> Vec<Entry> {
             content: content.clone(),
             stock: Vec::new(),
             renamed,
+            unchanged: Vec::new(),
         });
         player.ok(FulfilOrder::new(order, Vec::new()));
     }

@@ -25,6 +25,7 @@ pub fn play() -> Vec<Entry> {
         content: first,
         stock: vec![count(&old, None, 7)],
         renamed: Vec::new(),
+        unchanged: Vec::new(),
     };
     let Outcome::Catalog(catalog::Outcome::Product { id, .. }) = player.ok(create) else {
         panic!("no product")
@@ -34,6 +35,7 @@ pub fn play() -> Vec<Entry> {
         content: second,
         stock: Vec::new(),
         renamed: vec![(old, new.clone())],
+        unchanged: Vec::new(),
     });
     let price = PriceEdit {
         sku: new.clone(),

@@ -1,16 +1,19 @@
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Read, Since};
 
 use super::{CreateProduct, UpdateProduct};
-use crate::catalog::{Content, Sku, Skus, rename};
+use crate::catalog::{Content, Product, Sku, Skus, indexed_product, rename};
 use crate::command::Execute;
 use crate::ids::ProductId;
 use crate::inventory::{SetStock, follow_sku};
-use crate::rejection::Refusals;
-use crate::version::SKU_CHANGES_SINCE;
-use crate::{Code, Ctx, Halt, Outcome, Rejection};
+use crate::rejection::{Refusals, check_revision};
+use crate::version::{LARGE_PRODUCTS_SINCE, SKU_CHANGES_SINCE};
+use crate::{Code, Command, Ctx, Halt, Outcome, Rejection};
+
+/// A smaller content travels whole: it is half of what a log entry holds.
+const LARGE_CONTENT_BYTES: usize = 128 * 1024;
 
 /// Creates or updates a product together with its stock.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,11 +25,65 @@ pub struct SaveProduct {
     pub stock: Vec<SetStock>,
     /// Old and new SKUs. Below [`SKU_CHANGES_SINCE`], only the units that no order has claimed move to the new one.
     pub renamed: Vec<(Sku, Sku)>,
+    /// The variants that `content` leaves out because they stay as they are, each with its new position, in ascending order.
+    #[serde(with = "Since::<12>")]
+    pub unchanged: Vec<(usize, Sku)>,
+}
+
+impl SaveProduct {
+    /// Returns the simplest command with this effect. `current` is the product that it replaces.
+    ///
+    /// Price edits can grow a product beyond a log entry, so a large one is sent without its unchanged variants.
+    pub fn into_command(mut self, current: Option<&Product>, active_version: u32) -> Command {
+        if let Some(current) = current
+            && active_version >= LARGE_PRODUCTS_SINCE
+            && !storage::encode(&self.content).is_ok_and(|bytes| bytes.len() < LARGE_CONTENT_BYTES)
+        {
+            self.leave_out_unchanged(current);
+        }
+        if !self.stock.is_empty() || !self.renamed.is_empty() || !self.unchanged.is_empty() {
+            return self.into();
+        }
+        match self.replaces {
+            Some((id, if_revision)) => UpdateProduct { id, if_revision, content: self.content }.into(),
+            None => CreateProduct { content: self.content }.into(),
+        }
+    }
+
+    fn leave_out_unchanged(&mut self, current: &Product) {
+        let stored = BTreeMap::from_iter(current.variants.iter().map(|variant| (&variant.sku, variant)));
+        for (at, variant) in std::mem::take(&mut self.content.variants).into_iter().enumerate() {
+            if stored.get(&variant.sku).is_some_and(|stored| stored.content() == variant) {
+                self.unchanged.push((at, variant.sku));
+            } else {
+                self.content.variants.push(variant);
+            }
+        }
+    }
+
+    /// Returns the content with its unchanged variants.
+    fn whole_content(&self, ctx: &Ctx<'_, '_>) -> Result<Content, Halt> {
+        let mut content = self.content.clone();
+        let Some((id, if_revision)) = self.replaces.filter(|_| !self.unchanged.is_empty()) else {
+            return Ok(content);
+        };
+        let missing = || Rejection::new(Code::NotFound, format!("there is no product {id}"));
+        let product = indexed_product(&*ctx.tx, id)?.ok_or_else(missing)?;
+        check_revision(Some(if_revision), product.revision, format_args!("product {id}"))?;
+        for (at, sku) in &self.unchanged {
+            let gone =
+                || Rejection::new(Code::PreconditionFailed, format!("product {id} no longer has SKU {sku}"));
+            let variant = product.variant(sku).ok_or_else(gone)?;
+            content.variants.insert(content.variants.len().min(*at), variant.content());
+        }
+        Ok(content)
+    }
 }
 
 impl Execute for SaveProduct {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let kept: BTreeSet<&Sku> = self.content.variants.iter().map(|variant| &variant.sku).collect();
+        let content = self.whole_content(ctx)?;
+        let kept: BTreeSet<&Sku> = content.variants.iter().map(|variant| &variant.sku).collect();
         for (at, (old, _)) in self.renamed.iter().enumerate() {
             let owner = ctx.tx.get::<Skus>(old)?.map(|record| record.product);
             if owner.is_none() || owner != self.replaces.map(|(id, _)| id) || kept.contains(old) {
@@ -41,7 +98,6 @@ impl Execute for SaveProduct {
         for (at, count) in first {
             refusals.note("/stock", at, count.execute(ctx))?;
         }
-        let content = self.content.clone();
         let keeps_variants = ctx.active_version >= SKU_CHANGES_SINCE && !self.renamed.is_empty();
         let outcome = match self.replaces {
             Some(replaces) if keeps_variants => rename::update(ctx, replaces, &content, &self.renamed)?,

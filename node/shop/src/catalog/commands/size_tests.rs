@@ -1,9 +1,9 @@
 //! Changes of the largest products.
 
-use super::UpdateProduct;
 use super::fixtures::{create, with_variants};
+use super::{SaveProduct, UpdateProduct};
 use crate::broker::queries::{event_at, last_seq};
-use crate::catalog::Content;
+use crate::catalog::{self, Content, Status};
 use crate::command::Dedupe;
 use crate::money::Money;
 use crate::testing::Harness;
@@ -63,4 +63,31 @@ fn all_variants_with_earlier_prices_can_be_replaced() {
     assert_eq!(harness.refused(replace.clone()).code, Code::CommandTooLarge);
     harness.active_version = 12;
     harness.ok(replace);
+}
+
+#[test]
+fn a_large_product_is_saved_without_sending_its_unchanged_variants() {
+    let mut harness = shop(12);
+    let mut content = with_variants(200);
+    for variant in &mut content.variants {
+        variant.options[0] += &"x".repeat(1_000);
+    }
+    let (id, product) = create(&mut harness, content);
+    let mut content = Content { status: Status::Archived, ..product.content() };
+    content.variants.swap(0, 150);
+    content.variants.remove(7);
+    content.variants[100].prices[0].amount = 1;
+    let save = SaveProduct {
+        replaces: Some((id, 1)),
+        content: content.clone(),
+        stock: Vec::new(),
+        renamed: Vec::new(),
+        unchanged: Vec::new(),
+    };
+    assert_eq!(save.clone().into_command(Some(&product), 11).name(), "catalog.update_product");
+    let command = save.into_command(Some(&product), 12);
+    assert!(storage::encode(&command).unwrap().len() < 5_000);
+    harness.ok(command.clone());
+    assert!(catalog::product(&harness.view(), id).unwrap().unwrap().has(&content));
+    assert_eq!(harness.refused(command).code, Code::PreconditionFailed);
 }

@@ -40,6 +40,7 @@ fn a_product_is_saved_with_its_stock_or_not_at_all_and_stock_follows_a_renamed_s
         content: tea("tea", "A"),
         stock: vec![stock],
         renamed: Vec::new(),
+        unchanged: Vec::new(),
     };
     assert_eq!(places(&harness.refused(new(count("A", 7, Some(1))))), ["/stock/0/if_on_hand"]);
     assert_eq!(units(&harness, "A"), None);
@@ -53,6 +54,7 @@ fn a_product_is_saved_with_its_stock_or_not_at_all_and_stock_follows_a_renamed_s
         content: tea("tea", "B"),
         stock: vec![count("A", 9, Some(7))],
         renamed: vec![(sku(old), sku("B"))],
+        unchanged: Vec::new(),
     };
     assert_eq!(places(&harness.refused(rename("OTHER"))), ["/renamed/0"]);
     harness.ok(rename("A"));

@@ -71,7 +71,13 @@ mod tests {
         let mut content = product.content();
         change(&mut content);
         let replaces = Some((id, product.revision));
-        desk.harness.ok(SaveProduct { replaces, content, stock: Vec::new(), renamed: Vec::new() });
+        desk.harness.ok(SaveProduct {
+            replaces,
+            content,
+            stock: Vec::new(),
+            renamed: Vec::new(),
+            unchanged: Vec::new(),
+        });
     }
 
     fn move_to(desk: &mut Desk, date: &str) -> Vec<&'static str> {

@@ -120,7 +120,13 @@ fn a_paid_field_that_has_become_free_is_only_removed_with_its_price() {
     let mut content = catalog::product(&desk.harness.view(), id).unwrap().unwrap().content();
     content.details.line_fields[0].surcharge.clear();
     content.details.line_fields[1].surcharge = vec![eur(0)];
-    desk.harness.ok(SaveProduct { replaces: Some((id, 1)), content, stock: Vec::new(), renamed: Vec::new() });
+    desk.harness.ok(SaveProduct {
+        replaces: Some((id, 1)),
+        content,
+        stock: Vec::new(),
+        renamed: Vec::new(),
+        unchanged: Vec::new(),
+    });
     let correct = |values| CorrectFields { order, line: Some(0), values: of(values), if_revision: None };
     desk.harness.ok(correct(json!({"wrap": "Red"})));
     assert_eq!(desk.harness.refused(correct(json!({"engraving": ""}))).code, Code::Conflict);
