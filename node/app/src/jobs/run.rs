@@ -156,7 +156,7 @@ impl RunningJob {
                 Err(problem) if problem.code() == Code::CommandTooLarge => {
                     return Ok(Err(Rejection::new(
                         Code::CommandTooLarge,
-                        "the data exceeds the limit of 256 KiB",
+                        "the data is too large for one change, which can have 1 MiB, and 256 KiB once compressed",
                     )));
                 }
                 Err(_) if tries < TRIES => tokio::time::sleep(PAUSE).await,
