@@ -42,10 +42,8 @@ pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadRe
         collection = Some(found.await?.value);
     }
     let listings = call.app.read_model.listings();
-    call.query(Lane::Catalog, move |db| {
-        search(db, &listings, &query, collection.as_ref(), &settings, &languages, now)
-    })
-    .await
+    call.query(Lane::Catalog, move |db| search(db, &listings, &query, collection, &settings, &languages, now))
+        .await
 }
 
 /// Returns one page of products. The read model selects and orders them. It may lag, so they are read from the state.

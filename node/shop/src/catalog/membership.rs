@@ -1,5 +1,5 @@
-//! Decides which products a collection has. Promotions ask about a product's record, and the storefront about its entry in
-//! the search index. Both are a [`Candidate`].
+//! Decides which products a collection has. Promotions ask about one product, which is a [`Candidate`]. The storefront's search
+//! applies the same rules to many products at once.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! A card is all that a search needs to filter, count and sort one product, in a few bytes. A search may read every card, so
-//! reading one allocates nothing. Raise `tables::REVISION` when the format changes.
+//! A card is all that a search needs to filter, count and sort one product, in a few bytes. The index of a block is made of its
+//! cards. Raise `tables::REVISION` when the format changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -9,7 +9,6 @@ use shop::catalog::{MAX_OPTIONS, Product, Slug, Variant};
 use shop::ids::ProductId;
 use shop::pricing::{group_price, public_price};
 use shop::{Currency, Timestamp};
-use shopnode_api_types::catalog::SearchQuery;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::derived::sales_key;
@@ -182,12 +181,25 @@ fn group_key(group: &Slug) -> [u8; 8] {
     xxh3_64(group.as_str().as_bytes()).to_le_bytes()
 }
 
-/// The card that was read last, with the prices of one currency at one time.
-#[derive(Default)]
-pub(super) struct Card {
+/// Whose prices a card is read with. The default has none.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(super) struct PriceList {
     currency: [u8; 3],
     group: Option<[u8; 8]>,
-    hides_prices: bool,
+}
+
+impl PriceList {
+    /// Without a group, the prices are the public ones.
+    pub fn new(currency: Currency, group: Option<&Slug>) -> PriceList {
+        let currency = currency.as_str().as_bytes().try_into().unwrap_or_default();
+        PriceList { currency, group: group.map(group_key) }
+    }
+}
+
+/// The card that was read last, with the prices of one list at one time.
+#[derive(Default)]
+pub(super) struct Card {
+    list: PriceList,
     now: Timestamp,
     pub id: [u8; 16],
     pub sales_key: i64,
@@ -198,16 +210,16 @@ pub(super) struct Card {
     /// Each choice, and where the card's bytes have its text.
     pub choices: Vec<(Choice, Range<usize>)>,
     pub offers: Vec<Offer>,
+    /// The time around `now` in which no price of the currency changes.
+    pub period_ms: Range<u64>,
 }
 
 /// A variant.
 pub(super) struct Offer {
     options: [u16; MAX_OPTIONS],
     option_count: u8,
-    /// What the caller sees.
     pub price: Option<i64>,
-    /// Decides the conditions of collections, which have the same products for everybody.
-    pub public_price: Option<i64>,
+    /// Whether the public price is reduced.
     pub is_on_sale: bool,
     pub is_in_stock: bool,
 }
@@ -220,17 +232,8 @@ impl Offer {
 }
 
 impl Card {
-    pub fn new(currency: Currency, now: Timestamp) -> Card {
-        Card { currency: currency.as_str().as_bytes().try_into().unwrap_or_default(), now, ..Card::default() }
-    }
-
-    /// Returns a card with the prices that the query's caller sees.
-    pub fn for_caller(self, query: &SearchQuery) -> Card {
-        Card { group: query.group.as_ref().map(group_key), hides_prices: query.hides_prices, ..self }
-    }
-
-    pub fn is_in(&self, currency: Currency) -> bool {
-        self.currency == currency.as_str().as_bytes()
+    pub fn new(list: PriceList, now: Timestamp) -> Card {
+        Card { list, now, ..Card::default() }
     }
 
     /// Returns the keys of the tags, the vendor and the categories. `bytes` are those that the card was read from.
@@ -266,6 +269,7 @@ impl Card {
             self.choices.push((Choice { facet, key }, start..start + length));
         }
         self.offers.clear();
+        self.period_ms = 0..u64::MAX;
         for flag in in_stock {
             let mut options = [0; MAX_OPTIONS];
             let option_count = u8::from_le_bytes(take(&mut rest)?);
@@ -280,28 +284,27 @@ impl Card {
             let mut prices = rest.split_off(..length)?;
             while !prices.is_empty() {
                 let currency = take::<3>(&mut prices)?;
-                let from = take(&mut prices)?;
+                let from = u64::from_le_bytes(take(&mut prices)?);
                 let amount = take(&mut prices)?;
                 let [kind] = take(&mut prices)?;
                 let amount = Some(i64::from_le_bytes(amount));
-                let applies = self.currency == currency && u64::from_le_bytes(from) <= self.now.millis();
+                let is_listed = self.list.currency == currency;
+                let applies = is_listed && from <= self.now.millis();
+                if applies {
+                    self.period_ms.start = self.period_ms.start.max(from);
+                } else if is_listed {
+                    self.period_ms.end = self.period_ms.end.min(from);
+                }
                 if kind == OF_GROUP {
-                    let is_own = Some(take(&mut prices)?) == self.group;
+                    let is_own = Some(take(&mut prices)?) == self.list.group;
                     own_price = if applies && is_own { amount } else { own_price };
                 } else if applies {
                     public_price = amount;
                     is_on_sale = kind == 1;
                 }
             }
-            let price = own_price.or(public_price).filter(|_| !self.hides_prices);
-            self.offers.push(Offer {
-                options,
-                option_count,
-                price,
-                public_price,
-                is_on_sale,
-                is_in_stock: *flag == b'1',
-            });
+            let price = own_price.or(public_price);
+            self.offers.push(Offer { options, option_count, price, is_on_sale, is_in_stock: *flag == b'1' });
         }
         rest.is_empty().then_some(())
     }

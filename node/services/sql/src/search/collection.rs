@@ -1,38 +1,45 @@
-//! Applies the [rules of a collection](shop::catalog::membership) to the cards of a search.
+//! Applies the [rules of a collection](shop::catalog::membership) to the blocks of a search.
 
 use std::collections::HashMap;
-use std::convert::Infallible;
+use std::ops::RangeInclusive;
 
 use shop::Currency;
-use shop::catalog::membership::{Candidate, Label, Rule, Test};
+use shop::catalog::membership::{Label, Rule, Test};
 use shop::catalog::{CategorySort, Outline, Slug, category};
 use shopnode_api_types::catalog::SearchSort;
 use storage::{Fault, ReadBytes};
 
 use super::ByNumber;
-use super::card::{CATEGORY, Card, Choice, tag_key, vendor_key};
+use super::card::{CATEGORY, Choice, PriceList, tag_key, vendor_key};
+use super::listings::Block;
+use super::mask::{Mask, bit, places, with_any};
+use super::products::Products;
+use crate::Error;
 use crate::words::fold;
 
 /// The position of a product that the collection's own list does not have.
 pub(super) const UNPLACED: i64 = i64::MAX;
+/// Up to this many keys are looked up in a block. With more, the block's keys are looked up in the collection.
+const FEW_KEYS: usize = 32;
 
 /// The products of a category and of all categories below it.
 #[derive(Debug)]
 pub struct Collection {
     pub(super) sort: SearchSort,
     /// The position of each product that was picked by hand.
-    picked: HashMap<[u8; 16], i64>,
-    /// The rules that need a tag, vendor or category, by its key. A product is tested only against those of its own keys.
+    picked: HashMap<u128, i64, foldhash::fast::RandomState>,
+    /// The rules that need a tag, vendor or category, by its key, each without that test.
     keyed: ByNumber<Vec<Rule<u64>>>,
     unkeyed: Vec<Rule<u64>>,
-    /// The currencies of the conditions on prices.
-    pub(super) currencies: Vec<Currency>,
 }
 
-struct Listed<'a> {
-    card: &'a Card,
-    others: &'a [Card],
-    bytes: &'a [u8],
+/// The products of a block, as the tests of rules see them. A collection has the same products for everybody, so the prices are
+/// the public ones.
+struct Candidates<'a> {
+    block: &'a Block<'a>,
+    products: &'a Products,
+    /// Decides what is on sale.
+    currency: Currency,
 }
 
 impl Collection {
@@ -50,10 +57,15 @@ impl Collection {
                 CategorySort::PriceAscending => SearchSort::CheapestFirst,
                 CategorySort::PriceDescending => SearchSort::DearestFirst,
             },
-            picked: top.details.products.iter().zip(0..).map(|(id, position)| (id.0, position)).collect(),
+            picked: top
+                .details
+                .products
+                .iter()
+                .zip(0..)
+                .map(|(id, position)| (u128::from_be_bytes(id.0), position))
+                .collect(),
             keyed: ByNumber::default(),
             unkeyed: Vec::new(),
-            currencies: Vec::new(),
         };
         for (slug, in_tree) in outline.tree.branch(slug) {
             collection.add_rule(vec![Test::Has(key(Label::Category(slug.clone())))]);
@@ -62,7 +74,7 @@ impl Collection {
             }
             let Some(details) = category(read, slug)?.map(|found| found.details) else { continue };
             for id in &details.products {
-                collection.picked.entry(id.0).or_insert(UNPLACED);
+                collection.picked.entry(u128::from_be_bytes(id.0)).or_insert(UNPLACED);
             }
             for rule in details.rules(fold, key) {
                 collection.add_rule(rule);
@@ -71,29 +83,54 @@ impl Collection {
         Ok(Some(collection))
     }
 
-    fn add_rule(&mut self, rule: Rule<u64>) {
-        for test in &rule {
-            if let Test::PriceBelow(limit) | Test::PriceFrom(limit) = test
-                && !self.currencies.contains(&limit.currency)
-            {
-                self.currencies.push(limit.currency);
-            }
-        }
+    fn add_rule(&mut self, mut rule: Rule<u64>) {
         match rule.iter().find_map(|test| if let Test::Has(key) = test { Some(*key) } else { None }) {
-            Some(key) => self.keyed.entry(key).or_default().push(rule),
+            Some(key) => {
+                rule.retain(|test| !matches!(test, Test::Has(other) if *other == key));
+                self.keyed.entry(key).or_default().push(rule);
+            }
             None => self.unkeyed.push(rule),
         }
     }
 
-    /// Returns a product's position in the manual order, or `None` if the collection does not have it. `card` was read from
-    /// `bytes`, and so were `others`, in the remaining [`currencies`](Self::currencies).
-    pub(super) fn position(&self, card: &Card, others: &[Card], bytes: &[u8]) -> Option<i64> {
-        if let Some(position) = self.picked.get(&card.id) {
-            return Some(*position);
+    /// Returns those of a block's products `among` that the collection has.
+    pub(super) fn members(
+        &self,
+        block: &Block<'_>,
+        products: &Products,
+        among: Mask,
+        currency: Currency,
+    ) -> Result<Mask, Error> {
+        let candidates = Candidates { block, products, currency };
+        let mut members = candidates.matching(&self.unkeyed, among)?;
+        if self.keyed.len() <= FEW_KEYS {
+            for (key, rules) in &self.keyed {
+                members |= candidates.matching(rules, among & products.labelled(*key))?;
+            }
+        } else {
+            for (key, labelled) in &products.labels {
+                if let Some(rules) = self.keyed.get(key) {
+                    members |= candidates.matching(rules, among & labelled)?;
+                }
+            }
         }
-        let mut rules =
-            card.keys(bytes).filter_map(|key| self.keyed.get(&key)).flatten().chain(&self.unkeyed);
-        rules.any(|rule| Listed { card, others, bytes }.matches(rule) == Ok(true)).then_some(UNPLACED)
+        if self.has_picks() {
+            for place in places(among & !members) {
+                if self.picked.contains_key(&products.heads[place].id) {
+                    members |= bit(place);
+                }
+            }
+        }
+        Ok(members)
+    }
+
+    pub(super) fn has_picks(&self) -> bool {
+        !self.picked.is_empty()
+    }
+
+    /// Returns a member's position in the manual order.
+    pub(super) fn position(&self, id: u128) -> i64 {
+        self.picked.get(&id).copied().unwrap_or(UNPLACED)
     }
 }
 
@@ -105,27 +142,42 @@ fn key(label: Label) -> u64 {
     }
 }
 
-impl Candidate<u64> for Listed<'_> {
-    type Error = Infallible;
-
-    fn has(&self, label: &u64) -> bool {
-        self.card.keys(self.bytes).any(|own| own == *label)
+impl Candidates<'_> {
+    /// Returns the products `among` that match any of the rules.
+    fn matching(&self, rules: &[Rule<u64>], among: Mask) -> Result<Mask, Error> {
+        let mut matching = 0;
+        for rule in rules {
+            let mut left = among & !matching;
+            for test in rule {
+                if left != 0 {
+                    left &= self.passing(test)?;
+                }
+            }
+            matching |= left;
+        }
+        Ok(matching)
     }
 
-    fn folded_title(&self) -> impl AsRef<str> {
-        self.card.title(self.bytes)
+    /// The result may also have places without a product.
+    fn passing(&self, test: &Test<u64>) -> Result<Mask, Error> {
+        let as_wanted = |wanted: bool, products: Mask| if wanted { products } else { !products };
+        Ok(match test {
+            Test::Has(key) => self.products.labelled(*key),
+            Test::Lacks(key) => !self.products.labelled(*key),
+            Test::TitleContains(text) => self.products.titled(text),
+            Test::PriceBelow(limit) => {
+                self.priced(limit.currency, i64::MIN..=limit.amount.saturating_sub(1))?
+            }
+            Test::PriceFrom(limit) => self.priced(limit.currency, limit.amount..=i64::MAX)?,
+            Test::OnSale(wanted) => {
+                as_wanted(*wanted, self.block.prices(PriceList::new(self.currency, None))?.on_sale)
+            }
+            Test::InStock(wanted) => as_wanted(*wanted, with_any(&self.products.in_stock)),
+        })
     }
 
-    fn prices(&self, currency: Currency) -> impl Iterator<Item = i64> {
-        let card = self.others.iter().find(|other| other.is_in(currency)).unwrap_or(self.card);
-        card.offers.iter().filter_map(|offer| offer.public_price)
-    }
-
-    fn is_on_sale(&self) -> bool {
-        self.card.offers.iter().any(|offer| offer.is_on_sale)
-    }
-
-    fn is_in_stock(&self) -> Result<bool, Infallible> {
-        Ok(self.card.offers.iter().any(|offer| offer.is_in_stock))
+    fn priced(&self, currency: Currency, amounts: RangeInclusive<i64>) -> Result<Mask, Error> {
+        let prices = self.block.prices(PriceList::new(currency, None))?;
+        Ok(prices.within(&amounts).iter().fold(0, |products, variant| products | variant.product()))
     }
 }

@@ -1,20 +1,26 @@
-//! Keeps `catalog_listings` in memory, because a broad search would read and verify all its pages every time.
+//! Reads `catalog_listings` in blocks, and keeps an index of each block in memory.
 //!
-//! The rows are kept in blocks. Triggers give a block a new random version whenever one of its rows changes, and a search
-//! uses a block only if its own snapshot has that version. So nothing has to be invalidated, not even by a rebuild.
+//! Triggers give a block a new version whenever one of its rows changes. So a change costs the next search one block, however
+//! large the catalogue is. An index has three parts, each of which is made when a search first needs it.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::any::Any;
+use std::io;
+use std::sync::Arc;
 
-use rusqlite::{Connection, OptionalExtension};
+use rusqlite::Connection;
+use shop::Timestamp;
 
-use super::ByNumber;
+use super::card::{Card, PriceList};
+use super::mask::{BLOCK, locate};
 use super::memo::Memos;
+use super::memory::Memory;
+use super::prices::Prices;
+use super::products::Products;
+use super::values::Values;
 use crate::Error;
 
-/// The `rowid`s of one block. The triggers have the same number.
-const BLOCK: u64 = 128;
-/// Further blocks are read for each search.
-const MAX_BYTES: usize = 64 << 20;
+/// Further parts are made again for each search.
+const MAX_BYTES: usize = 128 << 20;
 
 pub(crate) const CREATE: &str = "
     CREATE TABLE catalog_blocks (block INTEGER PRIMARY KEY, version INTEGER) STRICT;
@@ -29,134 +35,157 @@ pub(crate) const CREATE: &str = "
     END;";
 
 /// What the searches of one read model have read.
-#[derive(Default)]
 pub struct Listings {
-    kept: Mutex<Kept>,
+    pub(super) parts: Memory<(usize, PartKey)>,
     pub(super) memos: Memos,
 }
 
-#[derive(Default)]
-struct Kept {
-    blocks: ByNumber<Arc<Block>>,
-    bytes: usize,
+impl Default for Listings {
+    fn default() -> Listings {
+        Listings { parts: Memory::new(MAX_BYTES), memos: Memos::default() }
+    }
 }
 
-struct Block {
+/// A part of a block's index.
+pub(super) trait Part: Any + Send + Sync {
+    /// Returns about how much memory it needs.
+    fn bytes(&self) -> usize;
+
+    fn is_valid_at(&self, _now: Timestamp) -> bool {
+        true
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) enum PartKey {
+    Products,
+    /// With the facets of these custom fields.
+    Values(Vec<u32>),
+    Prices(PriceList),
+}
+
+/// A row of `catalog_listings`.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Listing {
+    product: u64,
+    card: Vec<u8>,
+    in_stock: Vec<u8>,
+}
+
+impl Listing {
+    const SELECT: &str = "SELECT product, card, in_stock FROM catalog_listings";
+
+    fn of_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Listing> {
+        let card = row.get_ref(1)?.as_bytes()?.to_vec();
+        let in_stock = row.get_ref(2)?.as_bytes()?.to_vec();
+        Ok(Listing { product: row.get(0)?, card, in_stock })
+    }
+}
+
+/// The published products of one block, with their prices at `now`.
+pub(super) struct Block<'a> {
+    pub number: usize,
+    now: Timestamp,
+    db: &'a Connection,
+    listings: &'a Listings,
     version: i64,
-    /// For each `rowid`: where `bytes` has its card, its stock and its end. All are 0 if it has no row.
-    places: [[usize; 3]; BLOCK as usize],
-    bytes: Vec<u8>,
 }
 
-impl Listings {
-    /// Calls `visit` with the card, the stock and the score of each hit, or else of every published product.
-    pub(super) fn each(
-        &self,
-        db: &Connection,
-        hits: Option<&[(u64, i64)]>,
-        mut visit: impl FnMut(&[u8], &[u8], i64) -> Result<(), Error>,
-    ) -> Result<(), Error> {
-        let mut visit = |block: &Block, product: u64, score: i64| {
-            let [card, stock, end] = block.places[(product % BLOCK) as usize];
-            if end == 0 { Ok(()) } else { visit(&block.bytes[card..stock], &block.bytes[stock..end], score) }
-        };
-        if let Some(hits) = hits {
-            let mut select = db.prepare_cached("SELECT version FROM catalog_blocks WHERE block = ?")?;
-            for hits in hits.chunk_by(|one, other| one.0 / BLOCK == other.0 / BLOCK) {
-                let number = hits[0].0 / BLOCK;
-                if let Some(version) = select.query_one([number], |row| row.get(0)).optional()? {
-                    let block = self.block(db, number, version)?;
-                    hits.iter().try_for_each(|&(product, score)| visit(&block, product, score))?;
-                }
-            }
-            return Ok(());
-        }
-        // In the usual order, newest first, the page is then complete after the first rows.
-        let mut select =
-            db.prepare_cached("SELECT block, version FROM catalog_blocks ORDER BY block DESC")?;
+impl<'a> Block<'a> {
+    /// Returns the blocks in the order of their `rowid`s, which is mostly that of the products' ages.
+    pub fn all(
+        db: &'a Connection,
+        listings: &'a Listings,
+        now: Timestamp,
+    ) -> rusqlite::Result<Vec<Block<'a>>> {
+        let mut select = db.prepare_cached("SELECT block, version FROM catalog_blocks ORDER BY block")?;
         let mut rows = select.query([])?;
+        let mut blocks = Vec::new();
         while let Some(row) = rows.next()? {
-            let block = self.block(db, row.get(0)?, row.get(1)?)?;
-            (0..BLOCK).rev().try_for_each(|product| visit(&block, product, 0))?;
+            let number = row.get::<_, u32>(0)? as usize;
+            blocks.push(Block { number, now, db, listings, version: row.get(1)? });
         }
-        Ok(())
+        Ok(blocks)
     }
 
-    fn block(&self, db: &Connection, number: u64, version: i64) -> rusqlite::Result<Arc<Block>> {
-        if let Some(block) = self.kept().blocks.get(&number).filter(|block| block.version == version) {
-            return Ok(block.clone());
-        }
-        let block = Arc::new(Block::read(db, number, version)?);
-        let mut kept = self.kept();
-        if let Some(replaced) = kept.blocks.remove(&number) {
-            kept.bytes -= replaced.size();
-        }
-        if kept.bytes + block.size() <= MAX_BYTES {
-            kept.bytes += block.size();
-            kept.blocks.insert(number, block.clone());
-        }
-        Ok(block)
+    pub fn products(&self) -> Result<Arc<Products>, Error> {
+        self.part(PartKey::Products, &|| Products::read(self))
     }
 
-    fn kept(&self) -> MutexGuard<'_, Kept> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    /// `fields` has the facets of the custom fields to include.
+    pub fn values(&self, fields: &[u32]) -> Result<Arc<Values>, Error> {
+        self.part(PartKey::Values(fields.to_vec()), &|| Values::read(self, fields))
+    }
+
+    pub fn prices(&self, list: PriceList) -> Result<Arc<Prices>, Error> {
+        self.part(PartKey::Prices(list), &|| Prices::read(self, list))
+    }
+
+    /// Calls `visit` with the place, the card and the card's bytes of each product, in the order of their places.
+    pub fn each(&self, list: PriceList, visit: &mut dyn FnMut(usize, &Card, &[u8])) -> Result<(), Error> {
+        let mut card = Card::new(list, self.now);
+        let mut visit_row = |row: &Listing| -> Result<(), Error> {
+            let damaged = || io::Error::other("a card of the search is damaged");
+            card.read(&row.card, &row.in_stock).ok_or_else(damaged)?;
+            visit(locate(row.product).1, &card, &row.card);
+            Ok(())
+        };
+        stored_rows(self.db, self.number)?.iter().try_for_each(&mut visit_row)
+    }
+
+    fn part<T: Part>(&self, key: PartKey, read: &dyn Fn() -> Result<T, Error>) -> Result<Arc<T>, Error> {
+        let Block { listings, version, .. } = *self;
+        let key = (self.number, key);
+        if let Some(part) = listings.parts.find::<T>(&key, version).filter(|part| part.is_valid_at(self.now))
+        {
+            return Ok(part);
+        }
+        let part = read()?;
+        Ok(listings.parts.keep(key, version, size_of::<T>() + part.bytes(), part))
     }
 }
 
-impl Block {
-    fn read(db: &Connection, number: u64, version: i64) -> rusqlite::Result<Block> {
-        let select =
-            "SELECT product, card, in_stock FROM catalog_listings WHERE product >= ? AND product < ?";
-        let mut select = db.prepare_cached(select)?;
-        let mut rows = select.query([number * BLOCK, (number + 1) * BLOCK])?;
-        let mut places = [[0; 3]; BLOCK as usize];
-        let mut bytes = Vec::<u8>::new();
-        while let Some(row) = rows.next()? {
-            let product = row.get::<_, u64>(0)?;
-            let card = bytes.len();
-            bytes.extend_from_slice(row.get_ref(1)?.as_bytes()?);
-            let stock = bytes.len();
-            bytes.extend_from_slice(row.get_ref(2)?.as_bytes()?);
-            places[(product % BLOCK) as usize] = [card, stock, bytes.len()];
-        }
-        bytes.shrink_to_fit();
-        Ok(Block { version, places, bytes })
-    }
-
-    fn size(&self) -> usize {
-        size_of::<Block>() + self.bytes.len()
-    }
+fn stored_rows(db: &Connection, block: usize) -> rusqlite::Result<Vec<Listing>> {
+    let select = format!("{} WHERE product >= ? AND product < ? ORDER BY product", Listing::SELECT);
+    let mut select = db.prepare_cached(&select)?;
+    let range = [block, block + 1].map(|block| (block * BLOCK) as u64);
+    select.query_map(range, Listing::of_row)?.collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{CREATE, Connection, Listings};
+    use super::{Block, CREATE, Connection, Listings, Part, PartKey, Timestamp, stored_rows};
+
+    impl Part for Vec<u8> {
+        fn bytes(&self) -> usize {
+            self.len()
+        }
+    }
 
     #[test]
-    fn every_change_of_a_row_is_seen_in_every_block() {
+    fn every_change_of_a_row_is_seen_and_costs_only_its_block() {
         let db = Connection::open_in_memory().unwrap();
         let listings = Listings::default();
         db.execute_batch("CREATE TABLE catalog_listings (product INTEGER PRIMARY KEY, card, in_stock)")
             .unwrap();
         db.execute_batch(CREATE).unwrap();
-        let seen = |hits: Option<&[(u64, i64)]>| {
-            let mut bytes = Vec::<u8>::new();
-            let read = listings.each(&db, hits, |card, stock, _| {
-                bytes.extend([card, stock].concat());
-                Ok(())
-            });
-            read.unwrap();
-            String::from_utf8(bytes).unwrap()
-        };
-        for (change, all, found) in [
-            ("INSERT INTO catalog_listings VALUES (127, 'a', '1'), (128, 'b', '1')", "b1a1", "a1b1"),
-            ("INSERT INTO catalog_listings VALUES (255, 'c', '1')", "c1b1a1", "a1b1"),
-            ("UPDATE catalog_listings SET in_stock = '0' WHERE product = 127", "c1b1a0", "a0b1"),
-            ("DELETE FROM catalog_listings WHERE product = 128", "c1a0", "a0"),
+        for (change, expected, blocks_read) in [
+            ("INSERT INTO catalog_listings VALUES (127, 'a', '1'), (128, 'b', '1')", "a1b1", 2),
+            ("INSERT INTO catalog_listings VALUES (255, 'c', '1')", "a1b1c1", 1),
+            ("UPDATE catalog_listings SET in_stock = '0' WHERE product = 127", "a0b1c1", 1),
+            ("DELETE FROM catalog_listings WHERE product = 128", "a0c1", 1),
         ] {
             db.execute_batch(change).unwrap();
-            assert_eq!(seen(None), all);
-            assert_eq!(seen(Some(&[(127, 1), (128, 1), (900, 1)])), found);
+            let mut seen = Vec::<u8>::new();
+            for block in Block::all(&db, &listings, Timestamp::default()).unwrap() {
+                let part = block.part::<Vec<u8>>(PartKey::Products, &|| {
+                    let rows = stored_rows(&db, block.number)?;
+                    Ok(rows.into_iter().flat_map(|row| [row.card, row.in_stock].concat()).collect())
+                });
+                seen.extend_from_slice(&part.unwrap());
+            }
+            assert_eq!(String::from_utf8(seen).unwrap(), expected);
+            assert_eq!(listings.parts.take_derived(), blocks_read, "{change}");
         }
     }
 }

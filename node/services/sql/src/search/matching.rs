@@ -11,6 +11,7 @@ use shopnode_api_types::catalog::{MAX_QUERY_WORDS, SynonymRule};
 
 use super::compounds::Compounds;
 use super::languages::{Language, MIN_LETTERS, Stems};
+use super::mask::{self, BLOCK, Mask, locate, places};
 use super::memo::{Indexes, Memos};
 use super::quantities::quantities;
 use super::text::{self, Word, is_spelled, other_forms, phrases, term};
@@ -57,6 +58,23 @@ pub(super) struct Hits {
     /// Each `rowid` with its score, in ascending order.
     pub scores: Vec<(u64, i64)>,
     pub is_partial: bool,
+}
+
+impl Hits {
+    /// Returns the products of each block.
+    pub fn masks(&self) -> Vec<Mask> {
+        let mut masks = Vec::new();
+        for (product, _) in &self.scores {
+            let (block, place) = locate(*product);
+            mask::insert(&mut masks, block, place);
+        }
+        masks
+    }
+
+    pub fn in_block(&self, block: usize) -> &[(u64, i64)] {
+        let start = |block: usize| self.scores.partition_point(|(product, _)| locate(*product).0 < block);
+        &self.scores[start(block)..start(block + 1)]
+    }
 }
 
 pub(super) fn hits(
@@ -106,7 +124,7 @@ pub(super) fn hits(
     // Complete and correct the words that no product has. If that is not enough, correct the others too.
     let correctable = content_words().filter(|at| words[*at].chars().count() >= MIN_LETTERS);
     let (mut known, unknown): (Vec<_>, Vec<_>) =
-        correctable.partition(|at| matcher.products().any(|points| points[*at] > 0));
+        correctable.partition(|at| matcher.products().any(|(_, points)| points[*at] > 0));
     known.retain(|at| typos::allowed(&words[*at]) > 0);
     // A known word may still start a compound whose other part the catalogue lacks.
     for (positions, is_completed) in [(unknown, true), (known, compounds.is_some())] {
@@ -183,13 +201,15 @@ struct Matcher<'a> {
     words: &'a [String],
     /// The points of each word's best match, for one `rowid` after the other. SQLite assigns them in sequence.
     points: Vec<u8>,
+    /// The products that were awarded any, by block. Only they are read again.
+    awarded: Vec<Mask>,
     /// The positions of the words that a product may lack.
     optional: &'a [usize],
 }
 
 impl<'a> Matcher<'a> {
     fn new(indexes: Indexes<'a>, words: &'a [String]) -> Matcher<'a> {
-        Matcher { indexes, words, points: Vec::new(), optional: &[] }
+        Matcher { indexes, words, points: Vec::new(), awarded: Vec::new(), optional: &[] }
     }
 
     /// Lets any of some FTS5 queries stand for the words at `span`.
@@ -208,6 +228,8 @@ impl<'a> Matcher<'a> {
     }
 
     fn award(&mut self, product: usize, span: &Range<usize>, points: u8) {
+        let (block, place) = locate(product as u64);
+        mask::insert(&mut self.awarded, block, place);
         let start = product * self.words.len();
         if self.points.len() <= start {
             self.points.resize(start + self.words.len(), 0);
@@ -290,7 +312,7 @@ impl<'a> Matcher<'a> {
                 both.add_related(at, EXACT, SHORT_FIELDS, compounds.forms(part))?;
                 both.add_compounds(at, compounds)?;
             }
-            for (product, points) in both.products().enumerate().filter(|(_, points)| !points.contains(&0)) {
+            for (product, points) in both.products().filter(|(_, points)| !points.contains(&0)) {
                 let least = u16::from(points[0].min(points[1]));
                 self.award(product, &(at..at + 1), (least * u16::from(COMPOUND) / u16::from(EXACT)) as u8);
             }
@@ -371,18 +393,21 @@ impl<'a> Matcher<'a> {
         self.add(at..at + 1, TYPOS[1], FIELDS, &any_of)
     }
 
-    /// Returns the points of each `rowid`, from 0.
-    fn products(&self) -> impl Iterator<Item = &[u8]> {
-        self.points.chunks_exact(self.words.len().max(1))
+    /// Returns each `rowid` that was awarded points, in ascending order, with its points.
+    fn products(&self) -> impl Iterator<Item = (usize, &[u8])> {
+        let words = self.words.len();
+        let blocks = self.awarded.iter().enumerate();
+        let products = blocks.flat_map(|(block, mask)| places(*mask).map(move |place| block * BLOCK + place));
+        products.map(move |product| (product, &self.points[product * words..(product + 1) * words]))
     }
 
     /// Returns the scores of the products that lack `missing` words. At least one word must be left.
     fn scores(&self, missing: usize) -> Vec<(u64, i64)> {
         let mut scores = Vec::new();
-        for (product, points) in (0_u64..).zip(self.products()) {
+        for (product, points) in self.products() {
             let excused = self.optional.iter().filter(|at| points[**at] == 0).count();
             if points.iter().filter(|points| **points == 0).count() == missing + excused {
-                scores.push((product, points.iter().copied().map(i64::from).sum::<i64>()));
+                scores.push((product as u64, points.iter().copied().map(i64::from).sum::<i64>()));
             }
         }
         scores

@@ -1,3 +1,5 @@
+mod random;
+
 use serde_json::{Value, json};
 use shop::actor::Caller;
 use shop::catalog::fixtures::create;
@@ -68,7 +70,7 @@ async fn try_find(bench: &Bench, query: &str) -> Result<Found, Error> {
     });
     let languages = storefront(&bench.desk.harness.view()).unwrap().settings.languages;
     let listings = bench.model.listings();
-    bench.read(move |db| search(db, &listings, &query, collection.as_ref(), &settings, &languages, now)).await
+    bench.read(move |db| search(db, &listings, &query, collection, &settings, &languages, now)).await
 }
 
 fn titles(bench: &Bench, found: &Found) -> Vec<String> {
@@ -600,4 +602,9 @@ async fn conditions_select_the_products_of_a_collection() {
         check(&bench, &[(&format!("collection=c{number}"), expected)]).await;
     }
     check(&bench, &[("collection=c6&currency=USD", "Hat, Crème pot")]).await;
+    let many = Vec::from_iter(
+        (0..40).map(|number| json!({"tag": format!("t{number}")})).chain([json!({"tag": "new"})]),
+    );
+    collect(&mut bench, "many", json!({"conditions": many, "match_any": true}));
+    check(&bench, &[("collection=many", "Crème pot")]).await;
 }
