@@ -90,7 +90,7 @@ pub(crate) struct Shared {
     pub replica: Replica,
     pub status: watch::Sender<Status>,
     pub readers: Readers,
-    listings: Arc<Listings>,
+    pub listings: Arc<Listings>,
     wishes: Mutex<Wishes>,
     wished: Condvar,
 }

@@ -285,7 +285,10 @@ impl Follower {
                     std::thread::sleep(POLL);
                 }
                 Err(error) if error.is_damage() => return Err(Exit::Rebuild(error.to_string())),
-                written => return Ok(written?),
+                written => {
+                    self.shared.listings.follow(written?);
+                    return Ok(());
+                }
             }
         }
     }

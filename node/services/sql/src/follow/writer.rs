@@ -15,7 +15,7 @@ use crate::lists::sale_counts;
 use crate::record::{Record, Statements};
 use crate::reports::{daily, stock_values};
 use crate::schema::{self, Row, Table};
-use crate::search::derived;
+use crate::search::derived::{self, Written};
 use crate::tables::lists::ADMIN_PRODUCT_WORDS;
 use crate::tables::{EXTRA, REVISION};
 use crate::{Error, checksums};
@@ -100,7 +100,7 @@ impl Writer {
 
     /// Adds records to a new database.
     pub fn load(&mut self, records: &[(Raw, Raw)]) -> Result<(), Error> {
-        self.write(records.iter().map(|(key, value)| (&**key, Some(value))), Age::New)
+        self.write(records.iter().map(|(key, value)| (&**key, Some(value))), Age::New).map(drop)
     }
 
     /// As [`Writer::load`], for a database that gets no changes and that only shoppers search.
@@ -111,7 +111,7 @@ impl Writer {
             self.write_record(record, Age::New, &mut full_text, &mut None)?;
         }
         full_text.retain(|(table, _), _| *table != ADMIN_PRODUCT_WORDS.name);
-        self.write_full_text(full_text)
+        self.write_full_text(full_text, &mut None)
     }
 
     /// Writes what was loaded to the disk. Doing that often keeps the log's own writes from waiting behind it.
@@ -141,16 +141,17 @@ impl Writer {
         &mut self,
         records: impl Iterator<Item = (&'a [u8], Option<&'a Raw>)>,
         position: &Position,
-    ) -> Result<(), Error> {
+    ) -> Result<Written, Error> {
         self.db.execute_batch("BEGIN IMMEDIATE")?;
-        let written = self.write(records, Age::Stored).and_then(|()| {
+        let written = self.write(records, Age::Stored).and_then(|written| {
             let update = "UPDATE position SET log_index = ?, newest = ?, digest = ?";
             self.db.prepare_cached(update)?.execute(params![
                 position.index,
                 position.newest,
                 position.digest
             ])?;
-            Ok(self.db.execute_batch("COMMIT")?)
+            self.db.execute_batch("COMMIT")?;
+            Ok(written)
         });
         if !self.db.is_autocommit() {
             self.db.execute_batch("ROLLBACK")?;
@@ -187,7 +188,7 @@ impl Writer {
         &mut self,
         records: impl Iterator<Item = (&'a [u8], Option<&'a Raw>)>,
         age: Age,
-    ) -> Result<(), Error> {
+    ) -> Result<Written, Error> {
         let mut full_text = FullText::new();
         // A new database gets its derived tables at the end.
         let mut changes = match age {
@@ -208,20 +209,26 @@ impl Writer {
                 hashes::note(&self.db, key, value)?;
             }
         }
-        self.write_full_text(full_text)?;
-        let Some(Changes { search, stock, sales, sums }) = changes else { return Ok(()) };
-        search.apply(&self.db)?;
+        self.write_full_text(full_text, &mut changes)?;
+        let Some(Changes { search, stock, sales, sums }) = changes else { return Ok(Written::default()) };
+        let written = search.apply(&self.db)?;
         stock.apply(&self.db)?;
         sales.apply(&self.db)?;
-        sums.map_or(Ok(()), |mut sums| sums.apply(&self.db))
+        if let Some(mut sums) = sums {
+            sums.apply(&self.db)?;
+        }
+        Ok(written)
     }
 
-    fn write_full_text(&self, full_text: FullText) -> Result<(), Error> {
+    fn write_full_text(&self, full_text: FullText, changes: &mut Option<Changes>) -> Result<(), Error> {
         for ((table, rowid), (rows, age)) in full_text {
             let statements = &self.statements[table];
             let owner = [Value::Integer(rowid)];
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
             replace(&self.db, statements, &owner, &stored, &Difference::of(&stored, &rows))?;
+            if let Some(changes) = changes {
+                changes.search.note(statements.table, &stored, &rows);
+            }
         }
         Ok(())
     }

@@ -12,6 +12,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::ByNumber;
 use super::matching::FIELDS;
+use crate::difference::are_same;
 use crate::lists::{sale_counts, sold_out};
 use crate::reports::stock_values;
 use crate::schema::{Row, Table};
@@ -23,8 +24,11 @@ pub(crate) const CREATE: &str = "
     CREATE VIRTUAL TABLE catalog_fields_words USING fts5vocab(catalog_fields, row);
     CREATE TABLE catalog_listings (product INTEGER PRIMARY KEY, card BLOB, in_stock TEXT, product_id TEXT UNIQUE) STRICT;
     CREATE TABLE catalog_sales (key INTEGER PRIMARY KEY, units INTEGER) STRICT;
-    CREATE TABLE catalog_versions (words INTEGER, sales INTEGER) STRICT;
-    INSERT INTO catalog_versions VALUES (random(), random());";
+    CREATE TABLE catalog_versions (name TEXT PRIMARY KEY, version INTEGER) STRICT, WITHOUT ROWID;
+    INSERT INTO catalog_versions VALUES ('catalog_titles', random()), ('catalog_attributes', random()),
+        ('catalog_descriptions', random()), ('catalog_fields', random()), ('catalog_sales', random());";
+
+pub(super) const SALES: &str = "catalog_sales";
 
 /// The rows that `catalog_listings` should have. `in_stock` follows `shop::inventory::queries::availability`.
 const LISTINGS: &str = "
@@ -54,7 +58,19 @@ pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     db.execute(&format!("INSERT INTO catalog_listings {LISTINGS} ORDER BY products.rowid"), [])?;
     sold_out::fill(db)?;
     merge_indexes(db, u32::MAX)?;
-    add_sales(db, summed_sales(db)?)
+    add_sales(db, summed_sales(db)?).map(drop)
+}
+
+/// Returns a number that changes whenever a full-text table or the sales do.
+pub(super) fn version(db: &Connection, table: &str) -> rusqlite::Result<i64> {
+    db.prepare_cached("SELECT version FROM catalog_versions WHERE name = ?")?
+        .query_one([table], |row| row.get(0))
+}
+
+fn renew_version(db: &Connection, table: &str) -> rusqlite::Result<()> {
+    db.prepare_cached("UPDATE catalog_versions SET version = random() WHERE name = ?")?
+        .execute([table])
+        .map(drop)
 }
 
 /// Merges each full-text index of fewer than `pages` pages into one segment. A search looks up dozens of words in every
@@ -112,15 +128,33 @@ fn summed_sales(db: &Connection) -> rusqlite::Result<ByNumber<i64>> {
     Ok(sales)
 }
 
-fn add_sales(db: &Connection, sales: ByNumber<i64>) -> rusqlite::Result<()> {
-    if sales.values().any(|units| *units != 0) {
-        db.prepare_cached("UPDATE catalog_versions SET sales = random() WHERE rowid = 1")?.execute([])?;
+fn add_sales(db: &Connection, mut units: ByNumber<i64>) -> rusqlite::Result<Option<SalesChange>> {
+    units.retain(|_, units| *units != 0);
+    if units.is_empty() {
+        return Ok(None);
     }
     let upsert =
         "INSERT INTO catalog_sales VALUES (?, ?) ON CONFLICT DO UPDATE SET units = units + excluded.units";
     let mut upsert = db.prepare_cached(upsert)?;
-    let mut changed = sales.into_iter().filter(|(_, units)| *units != 0);
-    changed.try_for_each(|(key, units)| upsert.execute([key.cast_signed(), units]).map(drop))
+    for (key, units) in &units {
+        upsert.execute([key.cast_signed(), *units])?;
+    }
+    let version_before = version(db, SALES)?;
+    renew_version(db, SALES)?;
+    Ok(Some(SalesChange { version_before, version_after: version(db, SALES)?, units }))
+}
+
+/// What a batch has changed, for those who keep something of the search in memory.
+#[derive(Default)]
+pub(crate) struct Written {
+    pub(super) sales: Option<SalesChange>,
+}
+
+pub(super) struct SalesChange {
+    pub version_before: i64,
+    pub version_after: i64,
+    /// The further units sold, by [`sales_key`].
+    pub units: ByNumber<i64>,
 }
 
 /// What a batch of records changes in the two tables.
@@ -129,6 +163,8 @@ pub(crate) struct Changes {
     products: BTreeSet<String>,
     /// The SKUs that have sold out at a location, or are back.
     skus: BTreeSet<String>,
+    /// The full-text tables whose words have changed.
+    texts: BTreeSet<&'static str>,
     sales: ByNumber<i64>,
     /// Whether the current order counts as sold, before and after. Its row comes before those of its lines.
     is_sold: [bool; 2],
@@ -140,6 +176,11 @@ impl Changes {
         let any = before.first().or(after.first());
         match table.name {
             "products" => self.products.extend(any.map(|row| text(table, row, "id").to_owned())),
+            "catalog_titles" | "catalog_attributes" | "catalog_descriptions" | "catalog_fields"
+                if !are_same(before, after) =>
+            {
+                self.texts.insert(table.name);
+            }
             "stock" => {
                 let [was, is] =
                     [before, after].map(|rows| rows.iter().any(|row| number(table, row, "available") > 0));
@@ -164,11 +205,11 @@ impl Changes {
     }
 
     /// Updates the two tables, once all other rows of the batch are written.
-    pub fn apply(mut self, db: &Connection) -> rusqlite::Result<()> {
-        if !self.products.is_empty() {
+    pub fn apply(mut self, db: &Connection) -> rusqlite::Result<Written> {
+        if !self.texts.is_empty() {
             merge_indexes(db, SMALL_INDEX)?;
-            db.prepare_cached("UPDATE catalog_versions SET words = random() WHERE rowid = 1")?.execute([])?;
         }
+        self.texts.iter().try_for_each(|table| renew_version(db, table))?;
         let mut select = db.prepare_cached("SELECT product_id FROM variants WHERE sku = ?")?;
         for sku in &self.skus {
             for product in select.query_map([sku], |row| row.get(0))? {
@@ -182,7 +223,7 @@ impl Changes {
             self.products.iter().try_for_each(|product| statement.execute([product]).map(drop))?;
         }
         sold_out::update(db, &self.products)?;
-        add_sales(db, self.sales)
+        Ok(Written { sales: add_sales(db, self.sales)? })
     }
 }
 

@@ -11,6 +11,7 @@ use rusqlite::Connection;
 use shop::Timestamp;
 
 use super::card::{Card, PriceList};
+use super::derived::Written;
 use super::mask::{BLOCK, locate};
 use super::memo::Memos;
 use super::memory::Memory;
@@ -43,6 +44,15 @@ pub struct Listings {
 impl Default for Listings {
     fn default() -> Listings {
         Listings { parts: Memory::new(MAX_BYTES), memos: Memos::default() }
+    }
+}
+
+impl Listings {
+    /// Takes note of a batch that was committed.
+    pub(crate) fn follow(&self, written: Written) {
+        if let Some(sales) = written.sales {
+            self.memos.add_sales(&sales);
+        }
     }
 }
 

@@ -88,7 +88,7 @@ pub(super) fn hits(
     let mut split = text::split(query);
     split.truncate(MAX_QUERY_WORDS);
     let words = Vec::from_iter(split.iter().map(|word| word.text.clone()));
-    let indexes = memos.indexes(db)?;
+    let indexes = memos.indexes(db);
     let languages = Language::all(db, languages)?;
     let function_words = function_words(&split, &languages);
     let compounds = Compounds::read(indexes, &languages)?;

@@ -1,45 +1,72 @@
 //! Keeps what searches have read of the full-text indexes and the sales, because SQLite returns it one row at a time.
 //!
-//! `catalog_versions` has a random version for each of the two, which changes in the same transaction. As in
-//! [`listings`](super::listings), a search uses a result only if its own snapshot has that version.
+//! `catalog_versions` has the version of each of these tables, as [`Memory`] needs it.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::any::Any;
+use std::sync::Arc;
 
 use rusqlite::Connection;
 
+use super::ByNumber;
+use super::derived::{self, SALES, SalesChange, version};
+use super::matching::SHORT_FIELDS;
+use super::memory::Memory;
 use super::vocabulary::Vocabulary;
-use super::{ByNumber, derived};
 
-/// A memo that would grow beyond this starts again.
-const MAX_BYTES: usize = 8 << 20;
-/// What an entry takes besides the contents of its key and its value, roughly.
-const ENTRY_BYTES: usize = 160;
+const MAX_BYTES: usize = 32 << 20;
 
-#[derive(Default)]
 pub(super) struct Memos {
-    matches: Memo<Vec<u32>>,
-    terms: Memo<String>,
-    vocabulary: Memo<Vocabulary>,
-    sales: Memo<ByNumber<i64>>,
+    pub memory: Memory<String>,
+}
+
+impl Default for Memos {
+    fn default() -> Memos {
+        Memos { memory: Memory::new(MAX_BYTES) }
+    }
 }
 
 impl Memos {
     /// Returns the units sold, by [`derived::sales_key`].
     pub fn sales(&self, db: &Connection) -> rusqlite::Result<Arc<ByNumber<i64>>> {
-        self.sales.get(version(db, "SELECT sales FROM catalog_versions")?, String::new(), &|| {
+        self.get(SALES.to_owned(), version(db, SALES)?, &|| {
             let sales = derived::stored_sales(db)?;
-            Ok((sales.capacity() * size_of::<(u64, i64)>(), sales))
+            Ok((sales_bytes(&sales), sales))
         })
     }
 
-    pub fn indexes<'a>(&'a self, db: &'a Connection) -> rusqlite::Result<Indexes<'a>> {
-        Ok(Indexes { db, memos: self, version: version(db, "SELECT words FROM catalog_versions")? })
+    /// Applies a committed change to the units sold, if they are kept. Otherwise each order would cost a read of them all.
+    pub fn add_sales(&self, change: &SalesChange) {
+        let key = SALES.to_owned();
+        let Some(before) = self.memory.find::<ByNumber<i64>>(&key, change.version_before) else { return };
+        let mut sales = Arc::unwrap_or_clone(before);
+        for (product, units) in &change.units {
+            *sales.entry(*product).or_default() += units;
+        }
+        self.memory.keep(key, change.version_after, sales_bytes(&sales), sales);
+    }
+
+    pub fn indexes<'a>(&'a self, db: &'a Connection) -> Indexes<'a> {
+        Indexes { db, memos: self }
+    }
+
+    /// `read` returns the size of a value, and the value.
+    fn get<T: Any + Send + Sync>(
+        &self,
+        key: String,
+        version: i64,
+        read: &dyn Fn() -> rusqlite::Result<(usize, T)>,
+    ) -> rusqlite::Result<Arc<T>> {
+        if let Some(value) = self.memory.find::<T>(&key, version) {
+            return Ok(value);
+        }
+        let (size, value) = read()?;
+        let bytes = size + key.capacity();
+        Ok(self.memory.keep(key, version, bytes, value))
     }
 }
 
-fn version(db: &Connection, select: &str) -> rusqlite::Result<i64> {
-    db.prepare_cached(select)?.query_one([], |row| row.get(0))
+fn sales_bytes(sales: &ByNumber<i64>) -> usize {
+    sales.capacity() * size_of::<(u64, i64)>()
 }
 
 /// The full-text indexes of one snapshot.
@@ -47,13 +74,12 @@ fn version(db: &Connection, select: &str) -> rusqlite::Result<i64> {
 pub(super) struct Indexes<'a> {
     db: &'a Connection,
     memos: &'a Memos,
-    version: i64,
 }
 
 impl Indexes<'_> {
     /// Returns the `rowid` of each product that matches an FTS5 query.
     pub fn matches(self, table: &str, query: &str) -> rusqlite::Result<Arc<Vec<u32>>> {
-        self.memos.matches.get(self.version, format!("{table} {query}"), &|| {
+        self.memos.get(format!("matches {table} {query}"), version(self.db, table)?, &|| {
             let select = format!("SELECT rowid FROM {table} WHERE {table} MATCH ?");
             let mut select = self.db.prepare_cached(&select)?;
             let rows = select.query_map([query], |row| row.get::<_, u32>(0))?;
@@ -64,7 +90,11 @@ impl Indexes<'_> {
     }
 
     pub fn vocabulary(self) -> rusqlite::Result<Arc<Vocabulary>> {
-        self.memos.vocabulary.get(self.version, String::new(), &|| {
+        let mut versions = 0;
+        for (table, _) in SHORT_FIELDS {
+            versions ^= version(self.db, table)?;
+        }
+        self.memos.get("vocabulary".to_owned(), versions, &|| {
             let vocabulary = Vocabulary::read(self.db)?;
             Ok((vocabulary.size(), vocabulary))
         })
@@ -72,7 +102,7 @@ impl Indexes<'_> {
 
     /// Returns up to `most` of the longer words that start with `prefix`, with spaces between them.
     pub fn longer_words(self, table: &str, prefix: &str, most: u32) -> rusqlite::Result<Arc<String>> {
-        self.memos.terms.get(self.version, format!("{table} {most} {prefix}"), &|| {
+        self.memos.get(format!("words {table} {most} {prefix}"), version(self.db, table)?, &|| {
             let select = format!(
                 "SELECT coalesce(group_concat(term, ' '), '')
                  FROM (SELECT term FROM {table}_words WHERE term >= ? AND term <= ? LIMIT {most})"
@@ -81,63 +111,5 @@ impl Indexes<'_> {
             let words: String = self.db.prepare_cached(&select)?.query_one(range, |row| row.get(0))?;
             Ok((words.len(), words))
         })
-    }
-}
-
-#[derive(Default)]
-struct Memo<T>(Mutex<Kept<T>>);
-
-#[derive(Default)]
-struct Kept<T> {
-    version: i64,
-    values: BTreeMap<String, Arc<T>>,
-    bytes: usize,
-}
-
-impl<T> Memo<T> {
-    /// `read` returns the size of a value, and the value. An empty one is cheap to read, so it is not kept.
-    fn get(
-        &self,
-        version: i64,
-        key: String,
-        read: &dyn Fn() -> rusqlite::Result<(usize, T)>,
-    ) -> rusqlite::Result<Arc<T>> {
-        let kept = self.kept();
-        if let Some(value) = kept.values.get(&key).filter(|_| kept.version == version) {
-            return Ok(Arc::clone(value));
-        }
-        drop(kept);
-        let (size, value) = read()?;
-        let bytes = size + key.capacity() + ENTRY_BYTES;
-        let value = Arc::new(value);
-        if size > 0 && bytes <= MAX_BYTES {
-            let mut kept = self.kept();
-            if kept.version != version || kept.bytes + bytes > MAX_BYTES {
-                *kept = Kept { version, values: BTreeMap::new(), bytes: 0 };
-            }
-            kept.bytes += bytes;
-            kept.values.insert(key, Arc::clone(&value));
-        }
-        Ok(value)
-    }
-
-    fn kept(&self) -> MutexGuard<'_, Kept<T>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{MAX_BYTES, Memo};
-
-    #[test]
-    fn a_value_is_kept_for_its_version_while_there_is_room() {
-        let memo = Memo::<u8>::default();
-        let get = |version: i64, key: &str, stored: u8| {
-            *memo.get(version, key.to_owned(), &|| Ok((MAX_BYTES / 3, stored))).unwrap()
-        };
-        assert_eq!([get(1, "a", 1), get(1, "b", 2), get(1, "a", 3)], [1, 2, 1]);
-        assert_eq!([get(2, "a", 4), get(2, "b", 5)], [4, 5]);
-        assert_eq!([get(2, "c", 6), get(2, "a", 7)], [6, 7]);
     }
 }

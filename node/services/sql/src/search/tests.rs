@@ -399,6 +399,40 @@ async fn a_repeated_search_finds_a_new_product() {
 }
 
 #[tokio::test]
+async fn only_other_words_make_a_search_read_words_again() {
+    let mut bench = shop(json!([{"title": "Kettle", "variants": [{"sku": "K"}]}, {"title": "Pan"}]));
+    let reads = async |bench: &Bench| {
+        check(bench, &[("q=kettle&sort=best_selling", "Kettle")]).await;
+        bench.model.listings().memos.memory.take_derived()
+    };
+    let edit = |bench: &mut Bench, title: &str, amount: i64| {
+        let (id, mut product) =
+            product_by_slug(&bench.desk.harness.view(), &"pan".parse().unwrap()).unwrap().unwrap();
+        product.title = title.to_owned();
+        product.variants[0].prices[0].amount = amount;
+        bench.desk.harness.ok(UpdateProduct {
+            id,
+            if_revision: product.revision,
+            content: product.content(),
+        });
+    };
+    let all = reads(&bench).await;
+    edit(&mut bench, "Pan", 1_234);
+    assert_eq!(reads(&bench).await, 0);
+
+    let order = bench.desk.place(lines(&[("K", 1)]));
+    bench.desk.pay(order);
+    bench.catch_up().await;
+    // The follower has added the sale to those in memory.
+    assert_eq!(bench.model.listings().memos.memory.take_derived(), 1);
+    assert_eq!(reads(&bench).await, 0);
+
+    edit(&mut bench, "Wok", 1_234);
+    let of_titles = reads(&bench).await;
+    assert!((1..all / 2).contains(&of_titles), "{of_titles} of {all}");
+}
+
+#[tokio::test]
 async fn prices_are_those_of_a_guest_now() {
     let mut bench = shop(json!([{"title": "Plain"}]));
     let now = bench.desk.harness.now();
@@ -516,7 +550,7 @@ async fn pages_fit_although_rowids_differ() {
             db.execute_batch(
                 "BEGIN IMMEDIATE;
                  UPDATE catalog_listings SET product = 1000 - product;
-                 UPDATE catalog_versions SET words = random();
+                 UPDATE catalog_versions SET version = random();
                  CREATE TEMP TABLE moved AS SELECT 1000 - rowid, words FROM catalog_titles;
                  DELETE FROM catalog_titles;
                  INSERT INTO catalog_titles (rowid, words) SELECT * FROM moved;

@@ -8,7 +8,6 @@ use super::matching::SHORT_FIELDS;
 /// The most words of one field, so that the vocabulary fits into its memo.
 const MAX_WORDS: u32 = 200_000;
 
-#[derive(Default)]
 pub(super) struct Vocabulary {
     /// The words in ascending order, each followed by a space.
     text: String,
