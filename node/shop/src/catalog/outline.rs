@@ -1,6 +1,6 @@
 //! How the categories are nested and ordered. No table is in that order, so a node derives it once for each change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -9,6 +9,9 @@ use storage::{Fault, Read, ReadBytes, Span, TableDigest, TableId, View};
 use super::membership::Tree;
 use super::{Categories, Category, Slug};
 use crate::replay::is_stand_in;
+
+/// A view that was opened before a change still needs the outline before it.
+const KEPT_OUTLINES: usize = 2;
 
 #[derive(Debug)]
 pub struct Outline {
@@ -19,22 +22,34 @@ pub struct Outline {
     listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>>,
 }
 
-/// The outline that was read last. Each use compares the digest of the categories, so it always fits the view.
+/// The outlines that were read last. Each use compares the digest of the categories, so it always fits the view.
 #[derive(Debug, Default)]
-pub struct OutlineCache(Mutex<Option<(TableDigest, Arc<Outline>)>>);
+pub struct OutlineCache(Mutex<VecDeque<(TableDigest, Arc<Slot>)>>);
+
+/// It is locked while its outline is read, so only those who need the same one wait.
+type Slot = Mutex<Option<Arc<Outline>>>;
 
 impl OutlineCache {
     pub fn get(&self, view: &View<'_>) -> Result<Arc<Outline>, Fault> {
-        let digest = view.digests().table(TableId::of::<Categories>().prefix);
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((known, outline)) = kept.as_ref()
-            && *known == digest
-        {
+        let slot = self.slot(view.digests().table(TableId::of::<Categories>().prefix));
+        let mut kept = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(outline) = kept.as_ref() {
             return Ok(Arc::clone(outline));
         }
         let outline = Arc::new(Outline::read(view)?);
-        *kept = Some((digest, Arc::clone(&outline)));
+        *kept = Some(Arc::clone(&outline));
         Ok(outline)
+    }
+
+    fn slot(&self, digest: TableDigest) -> Arc<Slot> {
+        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, slot)) = slots.iter().find(|(known, _)| *known == digest) {
+            return Arc::clone(slot);
+        }
+        let slot = Arc::<Slot>::default();
+        slots.push_front((digest, Arc::clone(&slot)));
+        slots.truncate(KEPT_OUTLINES);
+        slot
     }
 }
 
@@ -81,10 +96,12 @@ impl Outline {
 mod tests {
     use std::sync::Arc;
 
+    use storage::Scope;
+
     use super::OutlineCache;
     use crate::catalog::fixtures::{create, tea};
     use crate::catalog::{CategoryDetails, CreateCategory};
-    use crate::testing::Harness;
+    use crate::testing::{Harness, STORE};
     use crate::version::VERSIONS;
 
     fn add(harness: &mut Harness, slug: &str, position: i32) {
@@ -107,5 +124,18 @@ mod tests {
         let view = harness.view();
         let later = cache.get(&view).unwrap().children(&view, None, 1..9).unwrap();
         assert_eq!(Vec::from_iter(later.iter().map(|(slug, _)| slug.as_str())), ["cups", "tea"]);
+    }
+
+    #[test]
+    fn an_older_view_does_not_displace_the_outline() {
+        let mut harness = Harness::new();
+        harness.active_version = VERSIONS.most;
+        let cache = OutlineCache::default();
+        let store = Arc::clone(&harness.store);
+        let older = store.view().in_scope(Scope(STORE));
+        add(&mut harness, "tea", 0);
+        let newer = cache.get(&harness.view()).unwrap();
+        assert_eq!(cache.get(&older).unwrap().count(None), 0);
+        assert!(Arc::ptr_eq(&newer, &cache.get(&harness.view()).unwrap()));
     }
 }
