@@ -11,10 +11,10 @@ use shop::catalog::{Sku, Variant};
 use shop::event::Batch;
 use shop::{Command, Event, broker, catalog, inventory, invoice, pricing, storefront};
 
-/// The number of indexes: 512 KiB. Two tags may share one. That costs a cache miss, and never shows an old price.
-const SLOTS: usize = 1 << 16;
+/// The number of indexes: 512 KiB. Tags share them. That can cost a cache miss, and never shows an old price.
+const CELLS: usize = 1 << 16;
 
-/// The tag of every list of products.
+/// The tag of responses that change with any product.
 pub const PRODUCTS: &str = "products";
 /// The tag of everything that shows articles.
 pub const ARTICLES: &str = "articles";
@@ -37,11 +37,17 @@ pub const CONNECTIONS: &str = "connections";
 
 /// Returns the tag of whether one SKU is in stock. A SKU itself may contain spaces.
 pub fn stock_tag(sku: &Sku) -> String {
-    format!("stock-{:x}", Slot::of(sku.as_str()).0)
+    format!("stock-{:x}", hash(sku.as_str()))
 }
 
 fn level_tag(sku: &Sku) -> String {
-    format!("level-{:x}", Slot::of(sku.as_str()).0)
+    format!("level-{:x}", hash(sku.as_str()))
+}
+
+fn hash(text: &str) -> u32 {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(text.as_bytes());
+    hasher.finish() as u32
 }
 
 /// Returns the tags of whether these variants are in stock, or one for all stock if there are more than `most`. A variant with a
@@ -59,15 +65,15 @@ pub fn stock_tags(variants: &[Variant], most: usize) -> impl Iterator<Item = Str
     own.chain((!is_short).then(|| shared.to_owned()))
 }
 
-/// The place of a tag's index.
+/// The two cells that have a tag's index. The lower one counts, as in a count-min sketch. A list has dozens of tags, and every
+/// order changes some others, so with one cell each, lists would often end by chance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Slot(u16);
+pub struct Slot([u16; 2]);
 
 impl Slot {
     pub fn of(tag: &str) -> Slot {
-        let mut hasher = DefaultHasher::new();
-        hasher.write(tag.as_bytes());
-        Slot((hasher.finish() % SLOTS as u64) as u16)
+        let hash = hash(tag);
+        Slot([hash as u16, (hash >> u16::BITS) as u16])
     }
 }
 
@@ -86,7 +92,7 @@ pub struct Changes {
 impl Default for Changes {
     fn default() -> Changes {
         Changes {
-            last: (0..SLOTS).map(|_| AtomicU64::new(0)).collect(),
+            last: (0..CELLS).map(|_| AtomicU64::new(0)).collect(),
             states: AtomicU64::new(0),
             erasure: AtomicU64::new(0),
             work: AtomicU64::new(0),
@@ -182,13 +188,16 @@ impl Changes {
         self.work.load(Ordering::Acquire)
     }
 
-    /// Returns the index of the last change of a tag, or of another tag in the same slot.
+    /// Returns the index of the last change of a tag. It is a later one if other tags have changed both its cells.
     pub fn last(&self, slot: Slot) -> u64 {
-        self.last[usize::from(slot.0)].load(Ordering::Acquire)
+        let [one, other] = slot.0.map(|cell| self.last[usize::from(cell)].load(Ordering::Acquire));
+        one.min(other)
     }
 
     fn changed(&self, tag: &str, index: u64) {
-        self.last[usize::from(Slot::of(tag).0)].store(index, Ordering::Release);
+        for cell in Slot::of(tag).0 {
+            self.last[usize::from(cell)].store(index, Ordering::Release);
+        }
     }
 }
 
@@ -215,6 +224,16 @@ mod tests {
     use shop::{Actor, Event, Timestamp};
 
     use super::{CATEGORIES, Changes, PRODUCTS, Slot};
+
+    #[test]
+    fn tags_rarely_end_each_other() {
+        let changes = Changes::default();
+        for number in 0..1_000 {
+            changes.changed(&format!("changed-{number}"), 1);
+        }
+        let ended = (0..2_000).filter(|number| changes.last(Slot::of(&format!("kept-{number}"))) > 0).count();
+        assert!(ended < 10, "{ended}");
+    }
 
     #[test]
     fn an_event_changes_its_thing_and_the_lists_that_show_it() {
