@@ -4,6 +4,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
+use std::ops::Bound;
 use std::sync::Arc;
 
 use crate::codec::Value;
@@ -14,7 +15,7 @@ use crate::overlay::{Merge, WrittenRange};
 use crate::read::{ReadBytes, possible_key, table_key};
 use crate::shared_records::SharedRecords;
 use crate::store::Store;
-use crate::table::Table;
+use crate::table::{Table, TableId, key_of};
 use crate::writer_cache::WriterCache;
 
 /// The changes of a transaction, by whole key.
@@ -36,7 +37,7 @@ pub(crate) struct Slot {
 pub struct Change<'t> {
     /// The prefix of its table.
     pub prefix: u8,
-    /// What follows the scope in the whole key: see [`key_of`](crate::key_of).
+    /// What follows the scope in the whole key: see [`key_of`].
     pub key: &'t [u8],
     /// The stored bytes at the savepoint; `None` if there was no record.
     pub before: Option<&'t Raw>,
@@ -128,6 +129,14 @@ impl<'s> Txn<'s> {
             let change = Change { prefix, key, before: before.as_ref(), after: now.new.as_ref() };
             is_replicated(prefix).then_some(change)
         })
+    }
+
+    /// Returns the keys of one table that any command of the transaction has set or deleted, in the current scope.
+    pub fn written_keys<T: Table>(&self) -> Result<Vec<T::Key>, Fault> {
+        let head = TableId::of::<T>().head(self.scope);
+        let from_head = self.written.range::<[u8], _>((Bound::Included(head.as_slice()), Bound::Unbounded));
+        let keys = from_head.map(|(key, _)| key).take_while(|key| key.starts_with(&head));
+        keys.map(|key| key_of::<T>(&key[HEAD_BYTES..])).collect()
     }
 
     /// Sets a record, whether it exists or not. It reads the old value once.

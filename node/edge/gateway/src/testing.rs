@@ -113,6 +113,7 @@ impl Direct {
         let reply = shop.0.apply(&mut tx, &entry, &payload).unwrap();
         let emitted = shop.0.take_emitted();
         self.changes.record(entry.index, &emitted);
+        self.changes.record_published(entry.index, &emitted, &tx).unwrap();
         self.changes.record_command(entry.index, &envelope.command);
         self.log_bytes.fetch_add(payload.len(), Ordering::Relaxed);
         self.state_bytes.fetch_add(tx.written_bytes(), Ordering::Relaxed);

@@ -7,15 +7,18 @@
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use shop::catalog::{Sku, Variant};
+use shop::catalog::{ProductsByCategory, ProductsByStatus, Sku, Slug, Status, Variant};
 use shop::event::Batch;
 use shop::{Command, Event, broker, catalog, inventory, invoice, pricing, storefront};
+use storage::{Fault, Txn};
 
 /// The number of indexes: 512 KiB. Tags share them. That can cost a cache miss, and never shows an old price.
 const CELLS: usize = 1 << 16;
 
 /// The tag of responses that change with any product.
 pub const PRODUCTS: &str = "products";
+/// The tag of which products are published.
+const PUBLISHED: &str = "published";
 /// The tag of everything that shows articles.
 pub const ARTICLES: &str = "articles";
 /// The tag of every list of categories.
@@ -42,6 +45,11 @@ pub fn stock_tag(sku: &Sku) -> String {
 
 fn level_tag(sku: &Sku) -> String {
     format!("level-{:x}", hash(sku.as_str()))
+}
+
+/// Returns the tag of which published products name a category, or of which products are published at all.
+pub fn published_tag(category: Option<&Slug>) -> String {
+    category.map_or_else(|| PUBLISHED.to_owned(), |slug| format!("{PUBLISHED}-{:x}", hash(slug.as_str())))
 }
 
 fn hash(text: &str) -> u32 {
@@ -127,6 +135,27 @@ impl Changes {
             self.changed(&thing, index);
             self.changed(list, index);
         }
+    }
+
+    /// Records where the entry at `index` has published or withdrawn products, before that is visible. Its events lack the former
+    /// status and categories, but the indexes of products change only with them.
+    ///
+    /// # Errors
+    /// When a key is damaged.
+    pub fn record_published(&self, index: u64, batches: &[Batch], tx: &Txn<'_>) -> Result<(), Fault> {
+        if !batches.iter().flat_map(|batch| &batch.events).any(|event| matches!(event, Event::Catalog(_))) {
+            return Ok(());
+        }
+        // The keys of earlier entries of the transaction count again. All become visible together.
+        if tx.written_keys::<ProductsByStatus>()?.iter().any(|(status, _)| *status == Status::Published) {
+            self.changed(PUBLISHED, index);
+        }
+        for (category, status, _) in tx.written_keys::<ProductsByCategory>()? {
+            if status == Status::Published {
+                self.changed(&published_tag(Some(&category)), index);
+            }
+        }
+        Ok(())
     }
 
     /// Records a command that erases personal data, or changes cached responses without an event, before its changes

@@ -68,6 +68,7 @@ impl Machine for ShopMachine {
         // Here and not in `committed`: between the two, readers already see the change.
         let emitted = self.shop.emitted().get(before..).unwrap_or_default();
         self.changes.record(entry.index, emitted);
+        self.changes.record_published(entry.index, emitted, tx)?;
         self.changes.record_command(entry.index, &envelope.command);
         self.signing_changed |= changes_signing(&envelope.command);
         self.config_changed |=
