@@ -8,7 +8,7 @@ use shop::storefront::storefront;
 use shopnode_api_types::catalog::{ProductView, SearchQuery, SearchResults};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::Lane;
-use shopnode_sql::search::{Collection, Found, search};
+use shopnode_sql::search::{Collection, Found, SearchWatch, search};
 use storage::{Fault, View};
 
 use crate::pricing::members::callers_prices;
@@ -17,7 +17,18 @@ use crate::pricing::members::callers_prices;
 ///
 /// # Errors
 /// `not_found` for an unknown collection, `invalid_parameter` for the cursor of another list, and as [`Call::query`].
-pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadResult<Found>, Problem> {
+pub async fn find_products(call: &Call, query: SearchQuery) -> Result<ReadResult<Found>, Problem> {
+    watch_products(call, query).await.map(|(found, _)| found)
+}
+
+/// As [`find_products`], with what a cache needs to learn when the result changes. There is none during a rebuild.
+///
+/// # Errors
+/// As [`find_products`].
+pub async fn watch_products(
+    call: &Call,
+    mut query: SearchQuery,
+) -> Result<(ReadResult<Found>, Option<SearchWatch>), Problem> {
     let now = call.app.clock.now();
     let read = call.read_records(|view| Ok((settings(view)?, storefront(view)?.settings.languages)));
     let (settings, languages) = read.await?.value;
@@ -42,8 +53,13 @@ pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadRe
         collection = Some(found.await?.value);
     }
     let listings = call.app.read_model.listings();
-    call.query(Lane::Catalog, move |db| search(db, &listings, &query, collection, &settings, &languages, now))
-        .await
+    let snapshot = Box::pin(call.snapshot(Lane::Catalog)).await?;
+    let index = snapshot.index();
+    let position = snapshot.journal_position();
+    let searched = snapshot
+        .run(call.deadline, move |db| search(db, &listings, &query, collection, &settings, &languages, now));
+    let (found, selection) = Box::pin(searched).await?;
+    Ok((ReadResult { value: found, index }, position.map(|position| SearchWatch::new(selection, position))))
 }
 
 /// Returns one page of products. The read model selects and orders them. It may lag, so they are read from the state.

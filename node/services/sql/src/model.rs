@@ -6,13 +6,13 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
-use shop::Code;
+use shop::{Code, Timestamp};
 use storage::{Fault, Store, View};
 use tokio::sync::watch;
 
 use crate::Error;
 use crate::follow::Follower;
-use crate::search::Listings;
+use crate::search::{Listings, SearchWatch};
 use crate::snapshot::Readers;
 
 /// A request waits for a rebuild that has at most this many records left.
@@ -132,6 +132,14 @@ impl ReadModel {
     /// Returns what [`search`](crate::search::search) keeps in memory.
     pub fn listings(&self) -> Arc<Listings> {
         self.shared.listings.clone()
+    }
+
+    /// Returns the log index that the rows reflect, if these searches would still give their results. Only sales and scheduled
+    /// prices may have changed them.
+    pub fn confirm(&self, watches: &[Arc<SearchWatch>], now: Timestamp) -> Option<u64> {
+        // The index is read first, so the journal has every change up to it.
+        let index = self.shared.status.borrow().index;
+        self.shared.listings.journal.confirms(watches, now).then_some(index)
     }
 
     pub fn status(&self) -> Status {

@@ -76,6 +76,7 @@ impl Readers {
 pub struct Snapshot {
     db: Connection,
     index: u64,
+    journal_position: Option<u64>,
     /// The file that the connection reads, by the number of rebuilds before it.
     rebuilds: u64,
     is_reusable: bool,
@@ -101,14 +102,25 @@ impl ReadModel {
         };
         let mut idle = readers.idle();
         let status = self.status();
-        let (file, index, is_reusable) = match status.catalog_index.filter(|_| lane == Lane::Catalog) {
+        let catalog_index = status.catalog_index.filter(|_| lane == Lane::Catalog);
+        // It is read before the transaction begins, so the rows have every change before it.
+        let journal_position = catalog_index.is_none().then(|| shared.listings.journal.position());
+        let (file, index, is_reusable) = match catalog_index {
             Some(index) => (shared.catalog_file(), index, false),
             None => status.check_ready().map(|()| (shared.file(), status.index, lane != Lane::Long))?,
         };
         let reused = if is_reusable { idle.pop() } else { None };
         let db = reused.map_or_else(|| connect(&file), Ok).and_then(begin);
         let db = db.map_err(|error| damaged(&shared, &error.into()))?;
-        Ok(Snapshot { db, index, rebuilds: status.rebuilds, is_reusable, shared, _place: place })
+        Ok(Snapshot {
+            db,
+            index,
+            journal_position,
+            rebuilds: status.rebuilds,
+            is_reusable,
+            shared,
+            _place: place,
+        })
     }
 }
 
@@ -142,6 +154,12 @@ impl Snapshot {
     /// Returns the log index up to which the rows reflect every change.
     pub fn index(&self) -> u64 {
         self.index
+    }
+
+    /// Returns where a [`SearchWatch`](crate::search::SearchWatch) starts. It is `None` for the catalogue that is searched
+    /// during a rebuild, which follows no change.
+    pub fn journal_position(&self) -> Option<u64> {
+        self.journal_position
     }
 
     /// Runs `work` on a blocking thread. Its statements are interrupted at `deadline`.

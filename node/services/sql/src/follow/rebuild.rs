@@ -11,6 +11,7 @@ use storage::Raw;
 use super::position::Position;
 use super::writer::Writer;
 use super::{Exit, Follower};
+use crate::search::journal::Change;
 use crate::tables::{CATALOG, SOURCES};
 use crate::{Phase, record};
 
@@ -111,6 +112,7 @@ impl Follower {
             status.catalog_index = None;
             status.behind_since.get_or_insert_with(Instant::now);
         });
+        self.shared.listings.journal.add(Change::Anything);
         drop(idle);
         self.shared.remove_files()
     }

@@ -21,6 +21,8 @@ use crate::words::fold;
 pub(super) const UNPLACED: i64 = i64::MAX;
 /// Up to this many keys are looked up in a block. With more, the block's keys are looked up in the collection.
 const FEW_KEYS: usize = 32;
+/// What a usual rule takes in memory, roughly.
+const RULE_BYTES: usize = 256;
 
 /// The products of a category and of all categories below it.
 #[derive(Debug)]
@@ -122,6 +124,12 @@ impl Collection {
             }
         }
         Ok(members)
+    }
+
+    /// Returns about how much memory it needs.
+    pub(super) fn bytes(&self) -> usize {
+        self.picked.capacity() * size_of::<(u128, i64)>()
+            + (self.keyed.len() + self.unkeyed.len()) * RULE_BYTES
     }
 
     pub(super) fn has_picks(&self) -> bool {

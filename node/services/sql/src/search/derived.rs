@@ -11,6 +11,8 @@ use rusqlite::types::Value;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::ByNumber;
+use super::journal::{Change, MAX_CHANGES};
+use super::listings::Listing;
 use super::matching::FIELDS;
 use crate::difference::are_same;
 use crate::lists::{sale_counts, sold_out};
@@ -148,6 +150,7 @@ fn add_sales(db: &Connection, mut units: ByNumber<i64>) -> rusqlite::Result<Opti
 #[derive(Default)]
 pub(crate) struct Written {
     pub(super) sales: Option<SalesChange>,
+    pub(super) changes: Vec<Change>,
 }
 
 pub(super) struct SalesChange {
@@ -165,6 +168,10 @@ pub(crate) struct Changes {
     skus: BTreeSet<String>,
     /// The full-text tables whose words have changed.
     texts: BTreeSet<&'static str>,
+    /// Whether codes or languages have changed, which a search for words also reads.
+    alters_lookups: bool,
+    /// Facets have their titles.
+    alters_categories: bool,
     sales: ByNumber<i64>,
     /// Whether the current order counts as sold, before and after. Its row comes before those of its lines.
     is_sold: [bool; 2],
@@ -181,6 +188,8 @@ impl Changes {
             {
                 self.texts.insert(table.name);
             }
+            "catalog_codes" | "catalog_languages" => self.alters_lookups |= !are_same(before, after),
+            "categories" => self.alters_categories |= !are_same(before, after),
             "stock" => {
                 let [was, is] =
                     [before, after].map(|rows| rows.iter().any(|row| number(table, row, "available") > 0));
@@ -216,14 +225,41 @@ impl Changes {
                 self.products.insert(product?);
             }
         }
+        let changes = self.write_listings(db)?;
+        sold_out::update(db, &self.products)?;
+        Ok(Written { sales: add_sales(db, self.sales)?, changes })
+    }
+
+    /// Returns the batch's entries for the journal.
+    fn write_listings(&self, db: &Connection) -> rusqlite::Result<Vec<Change>> {
+        if self.alters_categories || self.products.len() > MAX_CHANGES {
+            self.replace_listings(db)?;
+            return Ok(vec![Change::Anything]);
+        }
+        let before = self.products.iter().map(|product| Listing::of_product(db, product));
+        let before = before.collect::<rusqlite::Result<Vec<_>>>()?;
+        self.replace_listings(db)?;
+        let mut changes = Vec::new();
+        if self.alters_lookups || !self.texts.is_empty() {
+            changes.push(Change::Words);
+        }
+        for (product, before) in self.products.iter().zip(before) {
+            let after = Listing::of_product(db, product)?;
+            if before != after {
+                changes.push(Change::Listing { before, after });
+            }
+        }
+        Ok(changes)
+    }
+
+    fn replace_listings(&self, db: &Connection) -> rusqlite::Result<()> {
         // All deletions come first, because a new product may have the `rowid` of a deleted one.
         let insert = format!("INSERT INTO catalog_listings {LISTINGS} WHERE products.id = ?");
         for statement in ["DELETE FROM catalog_listings WHERE product_id = ?", insert.as_str()] {
             let mut statement = db.prepare_cached(statement)?;
             self.products.iter().try_for_each(|product| statement.execute([product]).map(drop))?;
         }
-        sold_out::update(db, &self.products)?;
-        Ok(Written { sales: add_sales(db, self.sales)? })
+        Ok(())
     }
 }
 

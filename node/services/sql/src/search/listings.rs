@@ -7,11 +7,12 @@ use std::any::Any;
 use std::io;
 use std::sync::Arc;
 
-use rusqlite::Connection;
+use rusqlite::{Connection, OptionalExtension};
 use shop::Timestamp;
 
 use super::card::{Card, PriceList};
 use super::derived::Written;
+use super::journal::Journal;
 use super::mask::{BLOCK, locate};
 use super::memo::Memos;
 use super::memory::Memory;
@@ -39,11 +40,12 @@ pub(crate) const CREATE: &str = "
 pub struct Listings {
     pub(super) parts: Memory<(usize, PartKey)>,
     pub(super) memos: Memos,
+    pub(crate) journal: Journal,
 }
 
 impl Default for Listings {
     fn default() -> Listings {
-        Listings { parts: Memory::new(MAX_BYTES), memos: Memos::default() }
+        Listings { parts: Memory::new(MAX_BYTES), memos: Memos::default(), journal: Journal::default() }
     }
 }
 
@@ -52,6 +54,9 @@ impl Listings {
     pub(crate) fn follow(&self, written: Written) {
         if let Some(sales) = written.sales {
             self.memos.add_sales(&sales);
+        }
+        for change in written.changes {
+            self.journal.add(change);
         }
     }
 }
@@ -85,6 +90,16 @@ pub(crate) struct Listing {
 impl Listing {
     const SELECT: &str = "SELECT product, card, in_stock FROM catalog_listings";
 
+    /// Returns `None` unless the product is published.
+    pub(super) fn of_product(db: &Connection, id: &str) -> rusqlite::Result<Option<Listing>> {
+        let mut select = db.prepare_cached(&format!("{} WHERE product_id = ?", Listing::SELECT))?;
+        select.query_one([id], Listing::of_row).optional()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.card.len() + self.in_stock.len()
+    }
+
     fn of_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Listing> {
         let card = row.get_ref(1)?.as_bytes()?.to_vec();
         let in_stock = row.get_ref(2)?.as_bytes()?.to_vec();
@@ -96,9 +111,18 @@ impl Listing {
 pub(super) struct Block<'a> {
     pub number: usize,
     now: Timestamp,
-    db: &'a Connection,
-    listings: &'a Listings,
-    version: i64,
+    rows: Rows<'a>,
+}
+
+#[derive(Clone, Copy)]
+enum Rows<'a> {
+    Stored {
+        db: &'a Connection,
+        listings: &'a Listings,
+        version: i64,
+    },
+    /// One row of the journal. Its parts are not kept.
+    Single(&'a Listing),
 }
 
 impl<'a> Block<'a> {
@@ -113,9 +137,14 @@ impl<'a> Block<'a> {
         let mut blocks = Vec::new();
         while let Some(row) = rows.next()? {
             let number = row.get::<_, u32>(0)? as usize;
-            blocks.push(Block { number, now, db, listings, version: row.get(1)? });
+            blocks.push(Block { number, now, rows: Rows::Stored { db, listings, version: row.get(1)? } });
         }
         Ok(blocks)
+    }
+
+    /// Returns a product's block without the other products.
+    pub fn single(listing: &'a Listing, now: Timestamp) -> Block<'a> {
+        Block { number: locate(listing.product).0, now, rows: Rows::Single(listing) }
     }
 
     pub fn products(&self) -> Result<Arc<Products>, Error> {
@@ -140,11 +169,14 @@ impl<'a> Block<'a> {
             visit(locate(row.product).1, &card, &row.card);
             Ok(())
         };
-        stored_rows(self.db, self.number)?.iter().try_for_each(&mut visit_row)
+        match self.rows {
+            Rows::Stored { db, .. } => stored_rows(db, self.number)?.iter().try_for_each(visit_row),
+            Rows::Single(row) => visit_row(row),
+        }
     }
 
     fn part<T: Part>(&self, key: PartKey, read: &dyn Fn() -> Result<T, Error>) -> Result<Arc<T>, Error> {
-        let Block { listings, version, .. } = *self;
+        let Rows::Stored { listings, version, .. } = self.rows else { return read().map(Arc::new) };
         let key = (self.number, key);
         if let Some(part) = listings.parts.find::<T>(&key, version).filter(|part| part.is_valid_at(self.now))
         {

@@ -10,6 +10,7 @@ pub(crate) mod derived;
 mod facets;
 pub(crate) mod fields;
 mod filters;
+pub(crate) mod journal;
 mod languages;
 pub(crate) mod listings;
 mod mask;
@@ -40,11 +41,12 @@ use shopnode_api_types::catalog::{Facets, SearchQuery, SearchSort};
 
 pub use self::collection::Collection;
 use self::facets::Counts;
+pub use self::journal::SearchWatch;
 use self::listings::Block;
 pub use self::listings::Listings;
 use self::matching::Hits;
 use self::order::{Order, Ranking};
-use self::selection::Selection;
+pub use self::selection::Selection;
 use crate::Error;
 
 /// One page of a search.
@@ -60,7 +62,7 @@ pub struct Found {
 }
 
 /// Searches the published products, with the prices that the caller sees at `now`. `collection` is the one that the query
-/// names, and `languages` are the tags of the storefront.
+/// names, and `languages` are the tags of the storefront. A [`SearchWatch`] needs the selection that is also returned.
 ///
 /// # Errors
 /// `invalid_parameter` for the cursor of another list.
@@ -72,7 +74,7 @@ pub fn search(
     settings: &Settings,
     languages: &[String],
     now: Timestamp,
-) -> Result<Found, Error> {
+) -> Result<(Found, Selection), Error> {
     let hits = query
         .q
         .as_ref()
@@ -81,7 +83,7 @@ pub fn search(
         })
         .transpose()?;
     let currency = query.currency.unwrap_or(settings.currency);
-    let selection = Selection::new(query, collection, hits.as_ref().map(Hits::masks), currency);
+    let selection = Selection::new(query, collection, hits.as_ref().map(Hits::masks), currency, now);
     let sort = selection.sort;
     let sales = if sort == SearchSort::BestSelling { listings.memos.sales(db)? } else { Arc::default() };
     let order = Order { sort, sales, collection: selection.collection.as_ref() };
@@ -107,13 +109,14 @@ pub fn search(
 
     let count = ranking.count;
     let ranks = ranking.into_ranks();
-    Ok(Found {
+    let found = Found {
         products: ranks.iter().skip(skipped).take(limit).map(|rank| order.product(*rank)).collect(),
         next_cursor: (ranks.len() > end).then(|| order.cursor(ranks[end - 1])),
         count,
         is_partial: hits.is_some_and(|hits| hits.is_partial),
         facets: counts.map(|counts| counts.into_facets(db, &selection, query)).transpose()?,
-    })
+    };
+    Ok((found, selection))
 }
 
 /// A map by `rowid` or hash. A search uses it several times for each product, and shoppers do not choose its keys.

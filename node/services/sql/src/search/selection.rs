@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use shop::Currency;
+use shop::{Currency, Timestamp};
 use shopnode_api_types::catalog::{SearchQuery, SearchSort};
 
 use super::card::{Choice, PriceList, handle_keys};
@@ -20,6 +20,7 @@ use crate::Error;
 pub struct Selection {
     pub(super) sort: SearchSort,
     pub(super) currency: Currency,
+    pub(super) now: Timestamp,
     pub(super) collection: Option<Collection>,
     pub(super) filters: Filters,
     pub(super) has_facets: bool,
@@ -47,6 +48,7 @@ impl Selection {
         collection: Option<Collection>,
         hits: Option<Vec<Mask>>,
         currency: Currency,
+        now: Timestamp,
     ) -> Selection {
         let sort = match query.sort.unwrap_or(SearchSort::Relevance) {
             SearchSort::Relevance if query.q.is_none() => {
@@ -58,6 +60,7 @@ impl Selection {
         Selection {
             sort,
             currency,
+            now,
             collection,
             filters: Filters::new(query),
             has_facets: query.facets,
@@ -92,5 +95,13 @@ impl Selection {
         let prices = self.prices.map(|list| block.prices(list)).transpose()?.unwrap_or_default();
         let passed = self.filters.apply(among, &products, &values, &prices);
         Ok(Some(Selected { products, values, prices, passed }))
+    }
+
+    /// Returns about how much memory its larger lists need.
+    pub(super) fn bytes(&self) -> usize {
+        let chosen: usize =
+            self.filters.chosen.iter().map(|(_, text)| size_of::<(Choice, String)>() + text.len()).sum();
+        let hits = self.hits.as_ref().map_or(0, |hits| hits.capacity() * size_of::<Mask>());
+        chosen + hits + self.collection.as_ref().map_or(0, Collection::bytes)
     }
 }

@@ -15,7 +15,7 @@ use shop::storefront::{StorefrontSettings, UpdateStorefront, storefront};
 use shop::{Code, VERSIONS};
 use shopnode_api_types::catalog::{FacetValue, ProductInput, SearchQuery};
 
-use super::{Collection, Found, search};
+use super::{Collection, Found, Selection, search};
 use crate::Error;
 use crate::testing::{Bench, patience};
 
@@ -59,6 +59,10 @@ fn set_status(bench: &mut Bench, slug: &str, status: Status) {
 }
 
 async fn try_find(bench: &Bench, query: &str) -> Result<Found, Error> {
+    try_search(bench, query).await.map(|(found, _)| found)
+}
+
+async fn try_search(bench: &Bench, query: &str) -> Result<(Found, Selection), Error> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let pairs: Vec<_> = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let query = SearchQuery::parse(&pairs).unwrap();

@@ -1,16 +1,22 @@
-//! Compares searches of a random catalogue in several blocks with a plain test of each variant.
+//! Searches a random catalogue. Results are compared with a plain test of each variant, and kept ones with new ones.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
+use shop::catalog::{Status, UpdateProduct, product_by_slug};
+use shop::inventory::SetStock;
 
-use super::{shop, titles, try_find};
+use super::{collect, rebuild, shop, titles, try_find, try_search};
+use crate::search::{Found, SearchWatch};
+use crate::testing::Bench;
 
 const PRODUCTS: usize = 30;
 const QUERIES: usize = 120;
+const CHANGES: usize = 30;
 const LIMIT: usize = 4;
 const PRICES: [i64; 4] = [900, 1_500, 1_900, 6_000];
 /// The start of each facet's parameter, and its values.
@@ -169,4 +175,90 @@ async fn pages_and_counts_are_those_of_a_test_of_each_variant() {
         let extremes = prices.iter().copied().min().zip(prices.iter().copied().max());
         assert_eq!(facets.price.as_ref().map(|price| (price.min, price.max)), extremes, "{text}");
     }
+}
+
+async fn watch(bench: &Bench, query: &str) -> (Found, [Arc<SearchWatch>; 1]) {
+    let (found, selection) = try_search(bench, query).await.unwrap();
+    (found, [Arc::new(SearchWatch::new(selection, bench.model.listings().journal.position()))])
+}
+
+fn change_something(bench: &mut Bench, random: &mut StdRng, products: usize) {
+    let slug = format!("item-{}", random.random_range(0..products)).parse().unwrap();
+    let (id, mut product) = product_by_slug(&bench.desk.harness.view(), &slug).unwrap().unwrap();
+    let at = random.random_range(0..product.variants.len());
+    match random.random_range(0..9_u8) {
+        0..=3 => {
+            let sku = product.variants[at].sku.clone();
+            let on_hand = random.random_range(0..2);
+            bench.desk.harness.ok(SetStock { sku, location: None, on_hand, if_on_hand: None });
+            return;
+        }
+        4 | 5 => product.variants[at].prices[0].amount = *PRICES.choose(random).unwrap(),
+        6 => product.vendor = FACETS[1].1.choose(random).map(|vendor| (*vendor).to_owned()),
+        7 => product.title = "Warm item".to_owned(),
+        _ => product.status = *[Status::Draft, Status::Published].choose(random).unwrap(),
+    }
+    bench.desk.harness.ok(UpdateProduct { id, if_revision: product.revision, content: product.content() });
+}
+
+#[tokio::test]
+async fn a_confirmed_result_is_that_of_a_new_search() {
+    let seed = std::env::var("SHOP_FIRST_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let mut random = StdRng::seed_from_u64(seed);
+    let products = 8;
+    let mut bench = shop((0..products).map(|number| input(number, &random_product(&mut random))).collect());
+    let limit = json!({"amount": 1_600, "currency": "EUR"});
+    collect(&mut bench, "cheap", json!({"conditions": [{"price_below": limit}, {"in_stock": true}]}));
+    collect(&mut bench, "picked", json!({"products": ["item-2", "item-0"]}));
+    let mut kept = Vec::new();
+    for query in [
+        "limit=3",
+        "facets=true",
+        "sort=-price&limit=2&page=2",
+        "option=Size:M&facets=true",
+        "option=Colour:Red&in_stock=true&sort=price",
+        "vendor=Nord&price[lte]=1500&facets=true",
+        "in_stock=false",
+        "collection=cheap&facets=true",
+        "collection=picked",
+        "q=nord",
+        "q=warm&facets=true",
+    ] {
+        kept.push((query, watch(&bench, query).await));
+    }
+
+    let now = bench.desk.harness.now();
+    let mut confirmed = 0;
+    for number in 0..CHANGES {
+        change_something(&mut bench, &mut random, products);
+        for (query, result) in &mut kept {
+            let fresh = watch(&bench, query).await;
+            if bench.model.confirm(&result.1, now).is_some() {
+                assert_eq!(result.0, fresh.0, "{query} after change {number} of seed {seed}");
+                confirmed += 1;
+            } else {
+                *result = fresh;
+            }
+        }
+    }
+    assert!(confirmed > CHANGES * kept.len() / 2, "{confirmed}");
+
+    rebuild(&bench).await;
+    bench.catch_up().await;
+    assert!(kept.iter().all(|(_, (_, watches))| bench.model.confirm(watches, now).is_none()));
+}
+
+#[tokio::test]
+async fn a_sale_that_began_after_a_search_alters_it() {
+    let mut bench = shop(json!([{"title": "Lamp"}]));
+    let (_, watches) = watch(&bench, "price[lte]=900").await;
+    bench.desk.harness.pass_millis(1_000);
+    let now = bench.desk.harness.now();
+    let (id, mut product) =
+        product_by_slug(&bench.desk.harness.view(), &"lamp".parse().unwrap()).unwrap().unwrap();
+    let rule = json!({"list": "sale", "price": {"amount": 800, "currency": "EUR"}, "from": now});
+    product.variants[0].details.price_rules.push(serde_json::from_value(rule).unwrap());
+    bench.desk.harness.ok(UpdateProduct { id, if_revision: product.revision, content: product.content() });
+    bench.catch_up().await;
+    assert_eq!(bench.model.confirm(&watches, now), None);
 }
