@@ -11,6 +11,7 @@ mod blog;
 mod browsers;
 mod budgets;
 mod cache;
+mod cached_lists;
 mod checkout;
 mod closed;
 mod compression;

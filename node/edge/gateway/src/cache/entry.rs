@@ -1,5 +1,6 @@
 //! One cached response, with all of its headers. A hit copies references to it, and computes nothing.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::body::{Body, Bytes};
@@ -11,6 +12,7 @@ use http::header::{
 };
 use shopnode_cluster::replica::changes::{Changes, SETTINGS, Slot};
 use shopnode_proxy::encoding::{self, Encoding};
+use shopnode_sql::search::SearchWatch;
 
 use crate::handler::conditional::{body_tag, tagged};
 use crate::handler::problem::Problem;
@@ -33,6 +35,38 @@ const OF_EACH_HIT: [HeaderName; 5] = [INDEX, LAG, AGE, REQUEST_ID, CACHE_STATUS]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ValidUntil(pub shop::Timestamp);
 
+/// What a response was made of. As an extension of a list of products, it takes the place of [`SURROGATE_KEY`], which has only
+/// tags that all lists share.
+#[derive(Debug, Clone)]
+pub struct Sources {
+    /// The index of the state that was read. The read model may have been behind it.
+    index: u64,
+    slots: Vec<Slot>,
+    searches: Vec<Arc<SearchWatch>>,
+}
+
+impl Sources {
+    pub fn new<'a>(
+        index: u64,
+        tags: impl Iterator<Item = &'a str>,
+        searches: Vec<Arc<SearchWatch>>,
+    ) -> Sources {
+        Sources { index, slots: tags.chain([SETTINGS]).map(Slot::of).collect(), searches }
+    }
+
+    /// A response without tags does not show the state.
+    fn of_header(index: u64, tags: Option<&str>) -> Sources {
+        match tags {
+            Some(tags) => Sources::new(index, tags.split_whitespace(), Vec::new()),
+            None => Sources { index, slots: Vec::new(), searches: Vec::new() },
+        }
+    }
+
+    fn bytes(&self) -> usize {
+        size_of_val(self.slots.as_slice()) + self.searches.iter().map(|search| search.bytes()).sum::<usize>()
+    }
+}
+
 /// The state of the log from which a response was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MadeAt {
@@ -54,7 +88,7 @@ struct Form {
 pub struct Entry {
     pub route: RouteName,
     pub made_at: MadeAt,
-    slots: Vec<Slot>,
+    sources: Sources,
     plain: Form,
     /// The compressed forms, once they are made.
     compressed: Vec<(Encoding, Form)>,
@@ -65,12 +99,16 @@ pub struct Entry {
 
 impl Entry {
     /// Makes an entry of a response's fields and body.
-    pub fn new(route: RouteName, made_at: MadeAt, mut headers: HeaderMap, body: Bytes) -> Entry {
+    pub fn new(
+        route: RouteName,
+        made_at: MadeAt,
+        sources: Option<Sources>,
+        mut headers: HeaderMap,
+        body: Bytes,
+    ) -> Entry {
         let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
         let tag = text(&ETAG).map_or_else(|| body_tag(&body), str::to_owned);
-        let tags =
-            text(&SURROGATE_KEY).into_iter().flat_map(|tags| tags.split_whitespace().chain([SETTINGS]));
-        let slots = tags.map(Slot::of).collect();
+        let sources = sources.unwrap_or_else(|| Sources::of_header(made_at.index, text(&SURROGATE_KEY)));
         let is_text = encoding::is_text(&headers);
         let is_compressible = is_text && body.len() >= encoding::MIN_BYTES;
         let untried = if is_compressible { Encoding::ALL.to_vec() } else { Vec::new() };
@@ -82,19 +120,24 @@ impl Entry {
         }
         let plain = Form::new(tag, headers, &body);
         let is_used = AtomicBool::new(false);
-        Entry { route, made_at, slots, plain, compressed: Vec::new(), untried, is_used }
+        Entry { route, made_at, sources, plain, compressed: Vec::new(), untried, is_used }
     }
 
-    /// Returns whether nothing that the response shows has changed since it was made.
+    /// Returns whether nothing that the response shows of the state has changed since it was made.
     pub fn is_good(&self, changes: &Changes) -> bool {
         self.made_at.states == changes.states()
-            && self.slots.iter().all(|slot| changes.last(*slot) <= self.made_at.index)
+            && self.sources.slots.iter().all(|slot| changes.last(*slot) <= self.sources.index)
+    }
+
+    /// Returns the searches of the read model whose results it shows.
+    pub fn searches(&self) -> &[Arc<SearchWatch>] {
+        &self.sources.searches
     }
 
     /// Returns about how much memory the entry needs.
     pub fn bytes(&self) -> usize {
         let compressed: usize = self.compressed.iter().map(|(_, form)| form.body.len() + ENTRY_BYTES).sum();
-        self.plain.body.len() + ENTRY_BYTES + compressed
+        self.plain.body.len() + ENTRY_BYTES + compressed + self.sources.bytes()
     }
 
     /// Notes a hit, and returns the client's encoding if it is time to make it. Responses that are wanted once are not worth it.
@@ -126,7 +169,7 @@ impl Entry {
         Entry {
             route: self.route.clone(),
             made_at: self.made_at,
-            slots: self.slots.clone(),
+            sources: self.sources.clone(),
             plain: plain.clone(),
             compressed,
             untried: self.untried.iter().copied().filter(|encoding| *encoding != wanted).collect(),
@@ -174,7 +217,7 @@ impl Entry {
             (SURROGATE_KEY, HeaderValue::from_static("tea products")),
         ]);
         let made_at = MadeAt { index: 5, states: 0, until: None };
-        Entry::new(RouteName("/".into()), made_at, headers, Bytes::copy_from_slice(body.as_bytes()))
+        Entry::new(RouteName("/".into()), made_at, None, headers, Bytes::copy_from_slice(body.as_bytes()))
     }
 }
 

@@ -5,6 +5,9 @@
 //! applied, on no node, and nobody has to send word of a change. Only scheduled prices and releases end by time. A node that is cut off
 //! from the others answers what it knows, and says since when in `Shopnode-Lag` and `Age`.
 //!
+//! A list of products also shows a search of the read model, which follows the state with a delay. A hit asks the read model whether
+//! its changes since then alter that search.
+//!
 //! - `entry.rs` has one answer, ready to be sent, also compressed.
 //! - `memory.rs` bounds the memory.
 //! - [`Builders`] lets one request build a response for all that wait for it.
@@ -25,13 +28,16 @@ use shopnode_api_types::cache::{CacheView, StorefrontCacheView};
 use shopnode_proxy::Builders;
 use tokio::sync::Semaphore;
 
-pub use entry::{CACHE_STATUS, Entry, MadeAt, SURROGATE_KEY, ValidUntil};
+pub use entry::{CACHE_STATUS, Entry, MadeAt, SURROGATE_KEY, Sources, ValidUntil};
 pub(crate) use outside::CDN_CACHE_CONTROL;
 pub use parts::{Part, Parts};
+pub use shopnode_sql::search::SearchWatch;
 
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config;
+use shopnode_cluster::replica::changes::{PRODUCTS, STOCK, Slot};
 use shopnode_cluster::services::Core;
+use shopnode_sql::ReadModel;
 use shopnode_telemetry::Metrics;
 
 use self::memory::Memory;
@@ -61,6 +67,8 @@ pub struct Cache {
     pub(crate) known_open: KnownOpen,
     /// Lets one answer be compressed at a time, so that most of the CPU is left for requests.
     compressing: Arc<Semaphore>,
+    /// The tags of the changes that searches see only once the read model has them.
+    searched: [Slot; 2],
     memory_bytes: usize,
     metrics: Metrics,
     clock: SystemClock,
@@ -88,20 +96,30 @@ impl Cache {
             address_forms: Parts::new(MAX_ADDRESS_FORMS),
             known_open: KnownOpen::default(),
             compressing: Arc::new(Semaphore::new(1)),
+            searched: [PRODUCTS, STOCK].map(Slot::of),
             memory_bytes,
             metrics,
         }
     }
 
     /// Returns the response for a path and query, if it is good.
-    pub fn find(&self, core: &dyn Core, key: &str) -> Option<Found> {
+    pub fn find(&self, core: &dyn Core, read_model: &ReadModel, key: &str) -> Option<Found> {
         // The index is read first. A later change may be seen too early, and never too late.
-        let index = core.applied();
+        let mut index = core.applied();
         let entry = self.memory.get(key)?;
         let is_good = core.is_trusted()
             && entry.is_good(core.changes())
             && entry.made_at.until.is_none_or(|until| self.clock.now() < until.0);
-        is_good.then(|| Found { index: index.max(entry.made_at.index), entry })
+        if !is_good {
+            return None;
+        }
+        if !entry.searches().is_empty() {
+            let followed = read_model.confirm(entry.searches(), self.clock.now())?;
+            if self.searched.iter().any(|slot| core.changes().last(*slot) > followed) {
+                index = index.min(followed);
+            }
+        }
+        Some(Found { index: index.max(entry.made_at.index), entry })
     }
 
     pub fn has_memory(&self) -> bool {

@@ -27,7 +27,7 @@ use super::balance::NODE;
 use super::observe::{Arrival, REQUEST_ID, proxy_request_id};
 use super::route::{CONSISTENCY, MIN_INDEX, RouteName, min_index};
 use super::{authenticate, console_host, guard, https, hygiene, limits, rate_limit};
-use crate::cache::{CACHE_STATUS, Entry, Found, MAX_BODY_BYTES, MadeAt, SURROGATE_KEY};
+use crate::cache::{CACHE_STATUS, Entry, Found, MAX_BODY_BYTES, MadeAt, SURROGATE_KEY, Sources};
 use crate::handler::conditional::tagged;
 use crate::handler::problem::Problem;
 use crate::handler::response::{INDEX, LAG};
@@ -37,6 +37,8 @@ use crate::visit::cache_key;
 
 /// How long a request waits for the same response to another request. After that it makes its own.
 const COLLAPSED_WAIT: Duration = Duration::from_millis(500);
+/// How long a request waits for the read model to confirm a list. After that it makes its own, which may wait longer.
+const CONFIRMATION_WAIT: Duration = Duration::from_millis(500);
 /// Fields that need more than a lookup: a fresher state, a part of the body, a trace, or a check of their own.
 const PARTICULAR: [HeaderName; 6] = [
     CONSISTENCY,
@@ -56,7 +58,7 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
         && !PARTICULAR.iter().any(|name| headers.contains_key(name))
         && !console_host::is_misdirected(&app.http, request)
         && https::redirect(app, request).is_none();
-    if is_plain { app.response_cache.find(&*app.core, &key(request)?) } else { None }
+    if is_plain { app.response_cache.find(&*app.core, &app.read_model, &key(request)?) } else { None }
 }
 
 /// Returns whether a caller who is not authenticated yet may get what [`find`] has found.
@@ -145,7 +147,8 @@ pub struct Asked {
 /// the others wait.
 pub async fn serve(app: &App, asked: Asked, build: impl Future<Output = Response>) -> Response {
     let Asked { key, conditions, .. } = &asked;
-    if let Some(found) = app.response_cache.find(&*app.core, key) {
+    let wanted = min_index(conditions).ok().flatten().unwrap_or(0);
+    if let Some(found) = find_since(app, key, wanted).await {
         app.response_cache.hit(key, &found.entry, conditions);
         return respond(app, &found, conditions, HIT).unwrap_or_else(Problem::into_response);
     }
@@ -156,7 +159,7 @@ pub async fn serve(app: &App, asked: Asked, build: impl Future<Output = Response
         Some(Err(mut ended)) => {
             // It ends with an error when the other request is done.
             let _ = tokio::time::timeout(COLLAPSED_WAIT, ended.changed()).await;
-            if let Some(found) = app.response_cache.find(&*app.core, key) {
+            if let Some(found) = find_since(app, key, wanted).await {
                 app.metrics.cache.collapsed.inc();
                 return respond(app, &found, conditions, COLLAPSED).unwrap_or_else(Problem::into_response);
             }
@@ -178,6 +181,19 @@ pub async fn serve(app: &App, asked: Asked, build: impl Future<Output = Response
     }
 }
 
+/// Returns a cached response that reflects the index `wanted`, which this node has applied. A list does so only once the read
+/// model has the changes up to it.
+async fn find_since(app: &App, key: &str, wanted: u64) -> Option<Found> {
+    let find = || app.response_cache.find(&*app.core, &app.read_model, key);
+    let found = find()?;
+    if found.index >= wanted {
+        return Some(found);
+    }
+    // Boxed, so that the futures of all other requests stay small.
+    Box::pin(app.read_model.reach(wanted, Instant::now() + CONFIRMATION_WAIT)).await.ok()?;
+    find().filter(|found| found.index >= wanted)
+}
+
 /// What a route has made.
 enum Made {
     /// A response for everybody.
@@ -188,9 +204,10 @@ enum Made {
 
 async fn made(asked: &Asked, response: Response, before: MadeAt) -> Made {
     let Some(made_at) = made_at(asked, &response, before) else { return Made::Other(response) };
-    let (parts, body) = response.into_parts();
+    let (mut parts, body) = response.into_parts();
+    let sources = parts.extensions.remove::<Sources>();
     match to_bytes(body, MAX_BODY_BYTES as usize).await {
-        Ok(body) => Made::Entry(Entry::new(asked.route.clone(), made_at, parts.headers, body)),
+        Ok(body) => Made::Entry(Entry::new(asked.route.clone(), made_at, sources, parts.headers, body)),
         Err(error) => {
             tracing::error!(%error, "a response was interrupted");
             Made::Other(Problem::new(Code::Internal, "the response was interrupted").into_response())

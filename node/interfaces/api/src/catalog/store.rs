@@ -11,7 +11,8 @@ use shopnode_api_types::catalog::{CategoryView, ProductView, SearchQuery, StoreP
 use shopnode_app::catalog::products::{PublicProduct, public_product};
 use shopnode_app::catalog::search::search_products;
 use shopnode_app::pricing::members::callers_prices;
-use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
+use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS, STOREFRONT, published_tag};
+use shopnode_gateway::cache::Sources;
 use shopnode_gateway::{Call, Problem, Query, ReadResult, ValidUntil, form_pairs};
 use shopnode_operations as op;
 
@@ -48,14 +49,21 @@ async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
     let now = call.app.clock.now();
     let prices = callers_prices(&call).await?;
     let seen = call.read(move |view| {
-        let found = products(view, &filter, after, limit)?.try_map(|(id, product)| {
+        let found = products(view, &filter, after, limit)?;
+        // The storefront's tag also stands for which custom fields are public.
+        let mut tags = vec![STOREFRONT.to_owned(), published_tag(filter.category.as_ref())];
+        tags.extend(found.items.iter().map(|(id, _)| id.to_string()));
+        let found = found.try_map(|(id, product)| {
             ProductView::public(view, id, &product, now)
                 .map(|(shown, until)| (shown.for_viewer(&product, &prices), until))
         })?;
         let until = found.items.iter().filter_map(|(_, until)| *until).min();
-        Ok((Page::of(found, |(product, _)| product), until))
+        Ok((Page::of(found, |(product, _)| product), until, tags))
     });
-    answer(&call, seen.await?, PRODUCTS)
+    let ReadResult { value: (page, until, tags), index } = seen.await?;
+    let mut response = answer(&call, ReadResult { value: (page, until), index }, PRODUCTS)?;
+    response.extensions_mut().insert(Sources::new(index, tags.iter().map(String::as_str), Vec::new()));
+    Ok(response)
 }
 
 /// Responds with products, and tells the cache when the next scheduled price starts or ends.

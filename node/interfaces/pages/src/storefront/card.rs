@@ -7,6 +7,7 @@ use serde::Serialize;
 use shop::catalog::{Filter, Product, Sku, Slug, Status, product, products, published_ids};
 use shop::ids::ProductId;
 use shopnode_api_types::catalog::SearchQuery;
+use shopnode_cluster::replica::changes::published_tag;
 use shopnode_theme::{Image, Prepared};
 use storage::{Fault, View};
 
@@ -17,6 +18,8 @@ use super::release::Release;
 use super::visit::{Dependencies, Visit};
 
 const MAX_SWATCHES: usize = 6;
+/// Among this many variants in stock, a card looks for the one that will last longest.
+const MAX_COMPARED_VARIANTS: usize = 8;
 /// The products in one row of a wide screen.
 const ROW: usize = 4;
 
@@ -67,12 +70,13 @@ impl Card {
         let variants = &offered.product.variants;
         let matching = Matching::of(offered, query)?;
         let mut offers = Vec::new();
-        let mut in_stock = None;
+        let mut in_stock = Vec::new();
         let mut swatches = Vec::new();
         for variant in matching.variants {
             offers.extend(offered.offer(variant)?);
-            if in_stock.is_none() && offered.is_in_stock(variant)? {
-                in_stock = Some(std::slice::from_ref(variant));
+            if in_stock.len() < MAX_COMPARED_VARIANTS {
+                let units = offered.units_in(offered.view, variant)?;
+                in_stock.extend((units > 0).then_some((units, variant)));
             }
         }
         for variant in variants {
@@ -82,7 +86,11 @@ impl Card {
                 }
             }
         }
-        offered.add_to(shows, in_stock.unwrap_or(variants));
+        // While one variant lasts, the stock of the others does not show, unless filters choose among them.
+        match in_stock.iter().max_by_key(|(units, _)| *units).filter(|_| !selects_variants(query)) {
+            Some((_, lasting)) => offered.add_to(shows, std::slice::from_ref(*lasting)),
+            None => offered.add_to(shows, variants),
+        }
         let offer = offers.iter().min_by_key(|offer| offer.price.amount).cloned();
         let mut images = matching.images.into_iter().map(|url| offered.image(url));
         let fields = Fields {
@@ -96,7 +104,7 @@ impl Card {
                 .as_ref()
                 .is_some_and(|cheapest| offers.iter().any(|other| other.price != cheapest.price)),
             offer,
-            is_sold_out: in_stock.is_none(),
+            is_sold_out: in_stock.is_empty(),
             swatches,
             release: Release::read(offered, shows)?,
             tags: offered.product.tags.clone(),
@@ -125,6 +133,7 @@ impl Card {
         if visit.hides_products() {
             return Ok(Vec::new());
         }
+        shows.add(published_tag(category));
         let mut ids = published_ids(view, category, except, ROW)?;
         if ids.len() < ROW && except.is_some() {
             let later = published_ids(view, category, None, ROW - ids.len())?;

@@ -7,7 +7,7 @@ use shop::catalog::{Category, Slug};
 use shop::design::default_home;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
-use shopnode_cluster::replica::changes::PRODUCTS;
+use shopnode_cluster::replica::changes::published_tag;
 use shopnode_gateway::{Call, Problem};
 use shopnode_languages::fill;
 use shopnode_theme::{Image, MenuLink, TemplateValues};
@@ -76,7 +76,6 @@ pub async fn collections(visit: Visit, call: Call, uri: Uri) -> Result<Response,
         return not_found(&visit).await;
     }
     let mut shows = Dependencies::default();
-    shows.add(PRODUCTS);
     let mut collections = tiles(&visit, &call, found, &mut shows).await?;
     let last = count.div_ceil(COLLECTIONS_PER_PAGE) as u32;
     let pager = Pager::of(number.into(), last, |number| visit.frame.link(&page_path(number)));
@@ -110,13 +109,15 @@ pub async fn tiles(
     let reader = visit.clone();
     let stored = call.read(move |view| {
         let mut tiles = Vec::new();
+        let mut covers = Dependencies::default();
         for (slug, category) in collections {
-            let image = cover(view, &slug, &category)?;
+            let image = cover(view, &slug, &category, &mut covers)?;
             tiles.push((Tile { link: reader.frame.collection_link(&slug, &category), image }, slug));
         }
-        Ok(tiles)
+        Ok((tiles, covers))
     });
-    let mut tiles = stored.await?.value;
+    let (mut tiles, covers) = stored.await?.value;
+    shows.add_list(covers);
     // Only the read model knows the products of conditions and of subcollections.
     for (tile, slug) in &mut tiles {
         if tile.image.is_none() {
@@ -134,16 +135,24 @@ pub async fn tiles(
 }
 
 /// Returns the collection's own image, or that of a hand-picked product, or that of a product in its category.
-fn cover(view: &View<'_>, slug: &Slug, category: &Category) -> Result<Option<Image>, Fault> {
+fn cover(
+    view: &View<'_>,
+    slug: &Slug,
+    category: &Category,
+    shows: &mut Dependencies,
+) -> Result<Option<Image>, Fault> {
     if let Some(url) = &category.details.image {
         return stored_image(view, url, "");
     }
     for id in category.details.products.iter().take(CANDIDATES.into()) {
+        shows.add(id);
         if let Some(url) = published(view, *id)?.and_then(|product| product.images.into_iter().next()) {
             return stored_image(view, &url, "");
         }
     }
     let products = newest(view, Some(slug), None, CANDIDATES.into())?;
+    shows.add(published_tag(Some(slug)));
+    products.iter().for_each(|(id, _)| shows.add(id));
     let url = products.iter().find_map(|(_, product)| product.images.first());
     url.map_or(Ok(None), |url| stored_image(view, url, ""))
 }

@@ -161,8 +161,14 @@ impl<'a> Offered<'a> {
 
     /// Returns whether this state has the smallest quantity that the visitor can order.
     pub fn is_in_stock_in(&self, read: &dyn ReadBytes, variant: &Variant) -> Result<bool, Fault> {
-        Ok(orderable_units(read, &variant.sku, variant.backorder, &variant.details, self.visit.group())?
-            != Some(0))
+        Ok(self.units_in(read, variant)? > 0)
+    }
+
+    /// Returns how many units the visitor can order in this state; `u32::MAX` if the stock is no limit.
+    pub fn units_in(&self, read: &dyn ReadBytes, variant: &Variant) -> Result<u32, Fault> {
+        let units =
+            orderable_units(read, &variant.sku, variant.backorder, &variant.details, self.visit.group())?;
+        Ok(units.unwrap_or(u32::MAX))
     }
 
     /// Returns whether unpaid orders hold units of a variant.

@@ -6,7 +6,6 @@ use shop::storefront::Link;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
 use shopnode_api_types::design::SettingType;
-use shopnode_cluster::replica::changes::PRODUCTS;
 use shopnode_gateway::{Call, Problem};
 use shopnode_theme::{Image, TemplateValues};
 use storage::{Fault, View};
@@ -39,7 +38,6 @@ impl Sections {
                 call.read_records(|view| Ok(visit.frame.section(view, kind, section, at + 1)?)).await?.value;
             for setting in kind.settings.iter().filter(|setting| setting.kind.shows_catalogue()) {
                 let wanted = setting.value_in(&section.settings).map(SettingValue::slugs).unwrap_or_default();
-                sections.shows.add(PRODUCTS);
                 // The kind `products` names its collection as the storefront's `home` does.
                 if section.kind == "products" && setting.name == "collections" {
                     sections.add_products(visit, call, &mut shown, "products", &wanted).await?;

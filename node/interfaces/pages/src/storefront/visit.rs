@@ -19,7 +19,8 @@ use shop::{Code, Timestamp};
 use shopnode_api_types::catalog::Prices;
 use shopnode_app::pricing::members::prices;
 use shopnode_auth::Principal;
-use shopnode_cluster::replica::changes::{ARTICLES, CATEGORIES, STOREFRONT};
+use shopnode_cluster::replica::changes::{ARTICLES, CATEGORIES, PRODUCTS, STOCK, STOREFRONT};
+use shopnode_gateway::cache::{SearchWatch, Sources};
 use shopnode_gateway::cookies::{self, cookie, set_cookie};
 use shopnode_gateway::steps::policy_host::path_sources;
 use shopnode_gateway::visit::{FORMS, currency, is_prefix, split_language};
@@ -108,6 +109,10 @@ pub struct Dependencies {
     pub until: Option<Timestamp>,
     /// The index of the read model, if the page has used it.
     pub index: Option<u64>,
+    /// The searches whose results the page shows.
+    pub searches: Vec<Arc<SearchWatch>>,
+    /// The tags of what its lists of products show. They are too many for a header.
+    listed: BTreeSet<String>,
 }
 
 impl Dependencies {
@@ -117,6 +122,27 @@ impl Dependencies {
 
     pub fn end_at(&mut self, time: Option<Timestamp>) {
         self.until = self.until.into_iter().chain(time).min();
+    }
+
+    /// Adds what the products of a list show.
+    pub fn add_list(&mut self, list: Dependencies) {
+        self.listed.extend(list.tags);
+        self.end_at(list.until);
+    }
+
+    /// Gives a page with lists the tags of all products and all stock, and returns what this node's cache uses instead.
+    /// `index` is that of the state.
+    fn summarize_lists(&mut self, index: u64) -> Option<Sources> {
+        if self.listed.is_empty() && self.searches.is_empty() {
+            return None;
+        }
+        // A list whose search cannot be watched has that tag already.
+        let is_watched = !self.tags.contains(PRODUCTS);
+        let tags = self.tags.iter().chain(&self.listed).map(String::as_str);
+        let sources = Sources::new(index, tags, std::mem::take(&mut self.searches));
+        self.add(PRODUCTS);
+        self.add(STOCK);
+        is_watched.then_some(sources)
     }
 }
 
@@ -435,6 +461,7 @@ impl Visit {
             shows.add(ARTICLES);
             shows.end_at(self.frame.menu_changes_at);
         }
+        let sources = shows.summarize_lists(self.index);
         let tags = HeaderValue::try_from(Vec::from_iter(shows.tags).join(" "));
         let is_shared = self.is_open() && !self.is_preview && !self.sets_currency;
         let Some(tags) = tags.ok().filter(|_| is_shared) else { return response };
@@ -449,6 +476,9 @@ impl Visit {
         self.app.response_cache.outside.end_in(left_ms, headers);
         if let Some(until) = shows.until {
             response.extensions_mut().insert(ValidUntil(until));
+        }
+        if let Some(sources) = sources {
+            response.extensions_mut().insert(sources);
         }
         response
     }

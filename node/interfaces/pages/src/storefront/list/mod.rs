@@ -3,6 +3,7 @@
 mod filters;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::extract::Path;
 use axum::response::Response;
@@ -14,7 +15,7 @@ use shop::pagination::MAX_LIMIT;
 use shop::settings::Hidden;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::{Facets, SearchQuery, html_text};
-use shopnode_app::catalog::search::find_products;
+use shopnode_app::catalog::search::watch_products;
 use shopnode_cluster::replica::changes::{PRODUCTS, STOCK};
 use shopnode_gateway::{Call, Problem};
 use shopnode_theme::MenuLink;
@@ -93,22 +94,29 @@ impl Listing {
         let query = SearchQuery { currency: Some(visit.frame.currency), group, hides_prices, ..query };
         // No tag records the changes that a read model is catching up on.
         let lifetime = if call.app.read_model.is_ready() { ORDER_MILLIS } else { DEGRADED_MILLIS };
-        let found = match find_products(call, query.clone()).await {
-            Ok(found) => Some(found),
-            Err(problem) if problem.code() == Code::ReadModelUnavailable => None,
+        let (found, watch) = match watch_products(call, query.clone()).await {
+            Ok((found, watch)) => (Some(found), watch),
+            Err(problem) if problem.code() == Code::ReadModelUnavailable => (None, None),
             Err(problem) => return Err(problem),
         };
-        shows.add(PRODUCTS);
-        shows.add(STOCK);
+        if let Some(watch) = watch {
+            shows.searches.push(Arc::new(watch));
+        } else {
+            shows.add(PRODUCTS);
+            shows.add(STOCK);
+        }
         shows.end_at(Some(visit.now.plus_millis(if found.is_some() { lifetime } else { DEGRADED_MILLIS })));
         shows.index = shows.index.into_iter().chain(found.as_ref().map(|found| found.index)).min();
         let reader = visit.clone();
         let read = call.read(move |view| {
             let mut listing = Listing::default();
+            let mut listed = Dependencies::default();
             let mut products = Vec::new();
             match found.map(|found| found.value) {
                 Some(found) => {
                     for id in found.products {
+                        // Also one that is left out may be published again before the read model notices.
+                        listed.add(id);
                         products.extend(published(view, id)?.map(|product| (id, product)));
                     }
                     listing.count = found.count;
@@ -122,11 +130,9 @@ impl Listing {
                     listing.is_degraded = true;
                 }
             }
-            // The two tags above cover all products.
-            let mut covered = Dependencies::default();
             for (id, product) in &products {
                 let offered = Offered::new(&reader, view, *id, product);
-                listing.cards.push(Card::of(&offered, &query, &mut covered)?);
+                listing.cards.push(Card::of(&offered, &query, &mut listed)?);
                 let values = product.variants.iter().flat_map(|variant| &variant.options);
                 for text in product.options.iter().chain(values).filter(|_| query.facets) {
                     if !listing.labels.contains_key(text) {
@@ -139,10 +145,10 @@ impl Listing {
                     facet.label = reader.frame.collection_link(&slug, &found).title;
                 }
             }
-            Ok((listing, covered.until))
+            Ok((listing, listed))
         });
-        let (listing, until) = read.await?.value;
-        shows.end_at(until);
+        let (listing, listed) = read.await?.value;
+        shows.add_list(listed);
         Ok(listing)
     }
 }
