@@ -15,8 +15,8 @@ from . import files
 from .client import Client
 from .mailbox import Mailbox
 
-#: With the cache off, every request renders its page.
-CONFIGURATION = {"SHOPNODE_RATE_LIMIT__ENABLED": "false", "SHOPNODE_CACHE__MEMORY_MB": "0"}
+#: With the cache off, every request renders its page. Customers can sign in only if the shop has an https URL.
+CONFIGURATION = {"SHOPNODE_RATE_LIMIT__ENABLED": "false", "SHOPNODE_CACHE__MEMORY_MB": "0", "SHOPNODE_HTTP__PUBLIC_URL": "https://shop.example"}
 ADDRESS = {"name": "Ada Buyer", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"}
 CUSTOMER = "ada@example.org"
 WIDE_PRODUCTS = 6
@@ -34,8 +34,9 @@ class FilledShop(Shop):
         with Mailbox() as mailbox:
             super().__init__(directory, 1, 0, {**CONFIGURATION, **mailbox.environment()})
             self.skus = products
-            self.api = Client(self.addresses(), self.join_staff())
+            self.api = Client(self.addresses(), self.key)
             self._sign_in(mailbox)
+            self.api.staff_token = self.join_staff()
             self.stop(1)
             mailbox.shutdown()
         self.environment = CONFIGURATION
@@ -99,9 +100,9 @@ class FilledShop(Shop):
 
     def _sign_in(self, mailbox: Mailbox) -> None:
         device = self.api.call("POST", "/store/v1/session/code", {"email": CUSTOMER})["device_token"]
-        code = None
-        while not code:
-            code = re.search(r"sign-in code.*?\b(\d{6})\b", mailbox.texts.get(timeout=60), re.DOTALL | re.IGNORECASE)
+        code = re.search(r"#c=(\d+)", text := mailbox.texts.get(timeout=20))
+        if not code:
+            raise RuntimeError(f"the email has no sign-in code: {text}")
         session = self.api.call("POST", "/store/v1/session", {"code": code[1], "device_token": device})
         self.api.cookies["__Host-shop"] = session["session_token"]
         self.samples["customer"] = self.api.call("GET", "/store/v1/me")["id"]
@@ -189,7 +190,8 @@ class FilledShop(Shop):
         cart = call("POST", "/store/v1/carts", {"currency": "EUR", "items": [{"sku": sku, "quantity": 1} for sku in dict.fromkeys(skus)]})
         self.api.submit("/cart/quick-order", {"items": "\n".join(f"{sku}; 1" for sku in dict.fromkeys(skus))})
         call("POST", "/store/v1/me/addresses", ADDRESS)
-        self.samples |= {"order": order["id"], "token": order["order_token"], "orders": ",".join(to_ship), "unpaid": to_ship[0],
+        link = self.api.send("GET", "/account/orders", headers={}).body.decode().partition(f"/orders/{order['id']}/")[2]
+        self.samples |= {"order": order["id"], "token": link.partition('"')[0], "orders": ",".join(to_ship),
                          "return": returned["id"], "invoice": invoice[0]["id"], "cart": cart["id"],
                          "payment": call("GET", "/admin/v1/payments")["data"][0]["id"],
                          "audit": str(call("GET", "/admin/v1/audit")["data"][0]["index"])}
