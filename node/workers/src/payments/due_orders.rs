@@ -11,8 +11,6 @@ use storage::{Fault, Read, Span, View};
 use super::Lane;
 use crate::pipeline::Urgency;
 
-/// Orders read from each list in one scan; the oldest come first.
-const MAX_SCANNED: usize = 25_000;
 /// Batches of events read in one pass.
 const BATCHES_PER_PASS: usize = 1_000;
 /// For this long after the start of a payment, the buyer is likely to be waiting for it.
@@ -30,23 +28,51 @@ pub struct Candidates {
     pub at: Timestamp,
     /// Whether more events wait.
     pub more: bool,
+    /// The last order, if a scan has left later ones out.
+    pub stopped_at: Option<OrderId>,
 }
 
-/// Scans the lists: orders with a pending payment, later orders with work at a provider, and passed deadlines.
-pub fn all(view: &View<'_>, now: Timestamp) -> Result<Candidates, Fault> {
+/// Scans the lists: orders with a pending payment, later orders with work at a provider, and passed deadlines. Returns the
+/// oldest `limit` orders after `after`.
+pub fn scan(
+    view: &View<'_>,
+    now: Timestamp,
+    after: Option<OrderId>,
+    limit: usize,
+) -> Result<Candidates, Fault> {
     let mut found = Candidates { up_to: broker::queries::last_seq(view)?, ..Candidates::default() };
-    let pending = view.scan::<OrdersByStatus>(Span::prefix(&Status::PendingPayment.key()));
-    for entry in pending.take(MAX_SCANNED) {
+    let status = Status::PendingPayment.key();
+    let mut pending = Span::<OrdersByStatus>::prefix(&status);
+    let mut work = Span::<PaymentWork>::all();
+    if let Some(after) = after {
+        pending = pending.resume_after(&(status, after));
+        work = work.resume_after(&after);
+    }
+    for entry in view.scan(pending).take(limit + 1) {
         found.orders.push(entry?.0.1);
     }
-    for entry in view.scan::<PaymentWork>(Span::all()).take(MAX_SCANNED) {
+    for entry in view.scan(work).take(limit + 1) {
         found.orders.push(entry?.0);
     }
+    // Each of these orders is due, and makes room for another once it is canceled.
     let passed = Span::all().until(&(now.plus_millis(1), OrderId([0; 16])));
-    for entry in view.scan::<PaymentDeadlines>(passed).take(MAX_SCANNED) {
-        found.orders.push(entry?.0.1);
+    for entry in view.scan::<PaymentDeadlines>(passed).take(limit) {
+        let ((_, id), _) = entry?;
+        if Some(id) > after {
+            found.orders.push(id);
+        }
     }
+    found.orders.sort_unstable();
+    found.orders.dedup();
+    found.stopped_at = cut(&mut found.orders, limit);
     Ok(found)
+}
+
+/// Keeps the first `limit` orders. Returns the last of them, if it has dropped any.
+pub fn cut(orders: &mut Vec<OrderId>, limit: usize) -> Option<OrderId> {
+    let has_more = orders.len() > limit;
+    orders.truncate(limit);
+    orders.last().copied().filter(|_| has_more)
 }
 
 /// Returns those of the orders that have work now. In the lanes of `queueing`, other calls wait for their turn.

@@ -56,8 +56,10 @@ use recorder::Recorder;
 const ORDERS_PER_READ: usize = 200;
 /// The most orders that are read without changing threads.
 const FEW_ORDERS: usize = 16;
-/// The most orders that one pass reads. The next scan finds the others.
+/// The most orders that one pass reads. The next scan continues after them, because they may all be waiting for days.
 const ORDERS_PER_PASS: usize = 5_000;
+/// A scan finds this many times as many orders. Some have a job already, or belong to another node.
+const SCANNED_PER_READ: usize = 5;
 /// How long an order rests after its task panicked: it would panic again.
 const REST_AFTER_PANIC: Duration = Duration::from_secs(3_600);
 
@@ -88,6 +90,9 @@ pub struct Payments {
     /// The last event read.
     seen: u64,
     scanned_at: Option<Instant>,
+    /// The order after which the next scan continues.
+    scan_after: Option<OrderId>,
+    orders_per_pass: usize,
     /// The fences that waiting jobs carry.
     fences: Fences,
     /// The first pass creates it.
@@ -113,6 +118,8 @@ impl Payments {
             return_urls: Arc::new(return_urls),
             seen: 0,
             scanned_at: None,
+            scan_after: None,
+            orders_per_pass: ORDERS_PER_PASS,
             fences: Fences::default(),
             performer: None,
             lanes: BTreeMap::new(),
@@ -121,33 +128,53 @@ impl Payments {
         }
     }
 
-    /// Finds the orders that new events name, and at each interval also all that may be due.
-    async fn candidates(&mut self, context: &WorkerContext) -> Result<Vec<Candidates>, WorkerError> {
-        let seen = self.seen;
-        let now = context.now();
-        let mut found = Vec::new();
+    /// Adds jobs for the orders that new events name, and at each interval also for those of a scan. Returns whether more
+    /// events wait.
+    async fn find_work(&mut self, context: &WorkerContext) -> Result<bool, WorkerError> {
+        let mut more = false;
         // After a change of leases, the scan alone finds the work.
         if self.scanned_at.is_some() {
-            found.push(context.read(move |view| due_orders::since(view, seen)).await?);
+            let seen = self.seen;
+            let named = context.read(move |view| due_orders::since(view, seen)).await?;
+            more = named.more;
+            self.seen = named.up_to.max(seen);
+            self.add_jobs(context, named).await?;
         }
         let interval = Duration::from_millis(context.settings.interval_ms);
         if self.scanned_at.is_none_or(|at| at.elapsed() >= interval) {
-            let all = context.read(move |view| due_orders::all(view, now)).await?;
-            for pipeline in self.lanes.values() {
-                let own = all.orders.iter().filter(|order| self.fences.of(&queue_of(**order)).is_some());
-                pipeline.set_share(own.count(), all.orders.len());
-            }
-            found.push(all);
-            self.scanned_at = Some(Instant::now());
-            self.resting.retain(|_, (_, until)| until.elapsed() < Duration::from_secs(3_600));
+            self.scan(context).await?;
         }
-        self.seen = found.first().map_or(seen, |first| first.up_to.max(seen));
-        Ok(found)
+        Ok(more)
     }
 
-    /// Adds a job for each due order among the candidates that this node serves.
-    async fn add_jobs(&mut self, context: &WorkerContext, found: Candidates) -> Result<(), WorkerError> {
-        let Some(performer) = &self.performer else { return Ok(()) };
+    /// Adds jobs for the next orders that may be due.
+    async fn scan(&mut self, context: &WorkerContext) -> Result<(), WorkerError> {
+        let now = context.now();
+        let after = self.scan_after;
+        let limit = self.orders_per_pass * SCANNED_PER_READ;
+        let found = context.read(move |view| due_orders::scan(view, now, after, limit)).await?;
+        for pipeline in self.lanes.values() {
+            let own = found.orders.iter().filter(|order| self.fences.of(&queue_of(**order)).is_some());
+            pipeline.set_share(own.count(), found.orders.len());
+        }
+        if self.scanned_at.is_none() {
+            self.seen = found.up_to.max(self.seen);
+        }
+        self.scanned_at = Some(Instant::now());
+        self.resting.retain(|_, (_, until)| until.elapsed() < Duration::from_secs(3_600));
+        let stopped_at = found.stopped_at;
+        self.scan_after = self.add_jobs(context, found).await?.or(stopped_at);
+        Ok(())
+    }
+
+    /// Adds a job for each due order among the candidates that this node serves. If they are too many for one pass, it
+    /// returns the last one that it has read.
+    async fn add_jobs(
+        &mut self,
+        context: &WorkerContext,
+        found: Candidates,
+    ) -> Result<Option<OrderId>, WorkerError> {
+        let Some(performer) = &self.performer else { return Ok(None) };
         let mut orders = found.orders;
         let now = context.now().max(found.at);
         orders.sort_unstable();
@@ -157,11 +184,12 @@ impl Payments {
                 && self.fences.of(&queue_of(*order)).is_some()
                 && self.resting.get(order).is_none_or(|(_, until)| *until <= Instant::now())
         });
-        if self.lanes.len() > 1 {
-            // An order that waits for a connection may have a step in another lane by now, but must not crowd others out.
-            orders.sort_by_cached_key(|order| self.lanes.values().any(|jobs| jobs.contains(order)));
-        }
-        orders.truncate(ORDERS_PER_PASS);
+        // An order that waits for a connection may have a step in another lane by now, but must not crowd others out.
+        let has_job = |order: &mut OrderId| self.lanes.values().any(|jobs| jobs.contains(order));
+        let with_job = Vec::from_iter(orders.extract_if(.., has_job));
+        let stopped_at = due_orders::cut(&mut orders, self.orders_per_pass);
+        orders.extend(with_job);
+        orders.truncate(self.orders_per_pass);
         let queueing = self.lanes.iter().filter(|(_, jobs)| jobs.waiting() > 0);
         let queueing = Vec::from_iter(queueing.map(|(lane, _)| lane.clone()));
         for orders in orders.chunks(ORDERS_PER_READ).map(<[_]>::to_vec) {
@@ -182,7 +210,7 @@ impl Payments {
                 });
             }
         }
-        Ok(())
+        Ok(stopped_at)
     }
 
     /// Collects finished jobs. Returns an error when a lease is over or storage failed.
@@ -258,6 +286,7 @@ impl Reconciler for Payments {
                 self.lanes.values().for_each(Jobs::drop_waiting);
                 self.fences = fences.clone();
                 self.scanned_at = None;
+                self.scan_after = None;
                 let start = || start_reconciling(performer);
                 self.reconciling =
                     fences.of(&partition::name(0)).map(|_| self.reconciling.take().unwrap_or_else(start));
@@ -267,12 +296,7 @@ impl Reconciler for Payments {
             if fences.is_empty() {
                 return Ok(Pass::Idle);
             }
-            let mut more = false;
-            for found in self.candidates(context).await? {
-                more |= found.more;
-                self.add_jobs(context, found).await?;
-            }
-            Ok(if more { Pass::More } else { Pass::Idle })
+            Ok(if self.find_work(context).await? { Pass::More } else { Pass::Idle })
         })
     }
 }

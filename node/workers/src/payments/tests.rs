@@ -32,7 +32,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::{Payments, ReturnUrls, by_name, due_orders};
+use super::{ORDERS_PER_PASS, Payments, ReturnUrls, by_name, due_orders};
 use crate::WorkerContext;
 use crate::fixtures::{Log, order_by_card};
 use crate::pipeline::Urgency;
@@ -110,6 +110,10 @@ impl Harness {
 
     /// Starts the worker.
     fn work(&self) -> (CancellationToken, JoinHandle<()>) {
+        self.work_in_passes_of(ORDERS_PER_PASS)
+    }
+
+    fn work_in_passes_of(&self, orders_per_pass: usize) -> (CancellationToken, JoinHandle<()>) {
         let replica = self.replica();
         replica.peers.set_condition(|| Condition {
             works: true,
@@ -125,7 +129,7 @@ impl Harness {
             Arc::new(|_| Err(String::new())),
             self.return_urls.clone(),
         );
-        (stop, tokio::spawn(supervisor.run(Box::new(payments))))
+        (stop, tokio::spawn(supervisor.run(Box::new(Payments { orders_per_pass, ..payments }))))
     }
 
     /// Restarts the node this much later.
@@ -216,7 +220,8 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
     let deadline = harness.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
     let due = |now| {
         let view = harness.replica().store.view().in_scope(STORE);
-        due_orders::among(&view, &due_orders::all(&view, now).unwrap().orders, now, &[]).unwrap()
+        let scanned = due_orders::scan(&view, now, None, ORDERS_PER_PASS).unwrap();
+        due_orders::among(&view, &scanned.orders, now, &[]).unwrap()
     };
     assert_eq!(
         (due(deadline.minus_millis(1)), due(deadline)),
@@ -230,6 +235,23 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
     worker.await.unwrap();
     assert_eq!((harness.order(unpaid).hold, harness.state(unpaid)), (order::Hold::Released, State::Canceled));
     assert_eq!([paid, shipped].map(|id| harness.order(id).status), [Status::Open; 2]);
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn an_order_is_paid_behind_more_waiting_ones_than_a_scan_finds() {
+    let harness = Harness::new().await;
+    let waiting = || order::PlaceOrder { payment: None, ..order_by_card() };
+    for _ in 0..7 {
+        harness.run(waiting()).await;
+    }
+    let by_card = harness.place().await;
+    // The worker gets the last batch of events, which must not name that order.
+    harness.run(waiting()).await;
+    let (stop, worker) = harness.work_in_passes_of(1);
+    until("the order is not paid", || harness.order(by_card).status == Status::Open).await;
+    stop.cancel();
+    worker.await.unwrap();
     harness.cluster.close().await;
 }
 
