@@ -11,6 +11,7 @@ use shop::Timestamp;
 use shopnode_integrations::payment::{
     Call, CallError, ListSince, Listed, ObservedDispute, ObservedRefund, PaymentProvider,
 };
+use tracing::warn;
 
 use super::call_context::seconds;
 
@@ -66,8 +67,13 @@ async fn pages<T>(
             Err(error) => return (items, Some(error)),
         };
         items.extend(page.items);
-        let Some(next) = page.next else { break };
+        let Some(next) = page.next else { return (items, None) };
         request.after = Some(next);
     }
+    warn!(
+        provider = processor.name(),
+        read = items.len(),
+        "a list is too long to sweep: only webhooks report its older entries"
+    );
     (items, None)
 }

@@ -9,9 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use shop::Timestamp;
+use shop::ids::OrderId;
 use shop::order::queries::{Filter, list};
 use shop::order::{Orders, Status, payment_id};
-use shop::pagination::each;
+use shop::pagination::{Found, each};
 use shop::payment::{RefundState, State, queries};
 use shop::providers::{connection, connections};
 use shop::restore::{LastRestore, PROCESSORS};
@@ -38,9 +39,8 @@ const CARDS_AFTER: Duration = Duration::from_secs(60);
 const FIRST_SWEEP_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 /// Sweeps overlap by this much, because clocks differ and lists lag.
 const OVERLAP_MILLIS: u64 = 60 * 60 * 1_000;
-const MAX_SWEPT: usize = 10_000;
-const ORDERS_PER_READ: usize = 100;
-const MAX_RESTORED_ORDERS: usize = 1_000;
+/// Each costs a call, and the next sweep waits for them. It continues with older ones.
+const AUTHORIZATIONS_PER_SWEEP: usize = 10_000;
 
 /// Gives each account a task of its own, so that none waits for another.
 pub(super) async fn run(shared: Arc<Performer>) {
@@ -113,11 +113,13 @@ pub(super) struct Sweep {
     swept_at: Option<Timestamp>,
     /// The listings of a card processor that need no further look-up. Its lists show them again and again.
     settled: BTreeMap<String, Listing>,
+    /// The order after which the next sweep continues to read authorizations.
+    authorized_after: Option<OrderId>,
 }
 
 impl Sweep {
     pub(super) fn new(context: WorkerContext, account: Account) -> Self {
-        Self { context, account, swept_at: None, settled: BTreeMap::new() }
+        Self { context, account, swept_at: None, settled: BTreeMap::new(), authorized_after: None }
     }
 
     /// Records the account's changes. Returns the last failure of a call.
@@ -187,23 +189,12 @@ impl Sweep {
     }
 
     /// No list shows that an authorization has ended, so each one is read again.
-    async fn authorizations(&self) -> Result<Vec<Hint>, WorkerError> {
-        let mut hints = Vec::new();
-        let mut after = None;
-        for _ in 0..MAX_SWEPT / ORDERS_PER_READ {
-            let page = self
-                .context
-                .read(move |view| queries::orders_with(view, State::Authorized, after, ORDERS_PER_READ))
-                .await?;
-            for (id, order) in &page.items {
-                hints.extend(order.open_attempt().map(|(at, _)| Hint::Attempt(payment_id(*id, at))));
-            }
-            let Some(next) = page.next else { break };
-            after = Some(next);
-        }
-        // The oldest expire first.
-        hints.reverse();
-        Ok(hints)
+    async fn authorizations(&mut self) -> Result<Vec<Hint>, WorkerError> {
+        let after = self.authorized_after;
+        let read = self.context.read(move |view| authorized_payments(view, after, AUTHORIZATIONS_PER_SWEEP));
+        let Found { items, next } = read.await?;
+        self.authorized_after = next;
+        Ok(items)
     }
 
     async fn connected(
@@ -232,9 +223,8 @@ impl Sweep {
     async fn reread_all(
         &self,
         client: &Arc<dyn HostedPayments>,
-        mut hints: Vec<Hint>,
+        hints: Vec<Hint>,
     ) -> Result<Option<CallError>, WorkerError> {
-        hints.truncate(MAX_SWEPT);
         let mut failure = None;
         let mut seen = HashSet::new();
         for hint in hints.iter().filter(|hint| seen.insert(*hint)) {
@@ -277,6 +267,31 @@ fn first_sweep_since(view: &View<'_>, now: Timestamp) -> Result<Timestamp, Fault
     Ok(restore.map_or(since, |restore| since.min(restore.moment)))
 }
 
+/// Returns the open authorizations of the newest `most` orders that are older than `start`.
+pub(super) fn authorized_payments(
+    view: &View<'_>,
+    start: Option<OrderId>,
+    most: usize,
+) -> Result<Found<Hint, OrderId>, Fault> {
+    let mut found = Found { items: Vec::new(), next: None };
+    let mut last = None;
+    let orders = each(|after: Option<OrderId>, limit| {
+        queries::orders_with(view, State::Authorized, after.or(start), limit)
+    });
+    for (count, entry) in orders.enumerate() {
+        let (id, order) = entry?;
+        if count == most {
+            found.next = last;
+            break;
+        }
+        found.items.extend(order.open_attempt().map(|(at, _)| Hint::Attempt(payment_id(id, at))));
+        last = Some(id);
+    }
+    // The oldest expire first.
+    found.items.reverse();
+    Ok(found)
+}
+
 /// Returns the payments whose refund can still fail. Its order's own look-ups become rare.
 fn pending_refunds(view: &View<'_>) -> Result<Vec<Hint>, Fault> {
     let mut hints = Vec::new();
@@ -296,7 +311,7 @@ fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault
         let status = Some(Status::Open);
         let until = Some(restore.at);
         let filter = Filter { status, until, newest_first: true, ..Filter::default() };
-        for entry in each(|after, limit| list(view, filter, after, limit)).take(MAX_RESTORED_ORDERS) {
+        for entry in each(|after, limit| list(view, filter, after, limit)) {
             let (id, order) = entry?;
             let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);
             hints.extend(paid.map(|(position, _)| Hint::Attempt(payment_id(id, position))));

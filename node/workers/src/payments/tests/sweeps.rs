@@ -7,12 +7,12 @@ use shop::ids::OrderId;
 use shop::order::{self, PlaceOrder, Status};
 use shop::payment::{CaptureMode, DisputeStatus, Provider, RefundState, RequestRefund, State};
 use shopnode_cluster::testing::until;
-use shopnode_integrations::payment::{Cancel, IdempotencyKey, PaymentProvider, codes};
+use shopnode_integrations::payment::{Cancel, Hint, IdempotencyKey, PaymentProvider, codes};
 
 use super::Harness;
 use crate::fixtures::order_by_card;
 use crate::payments::reread::Account;
-use crate::payments::sweep::Sweep;
+use crate::payments::sweep::{Sweep, authorized_payments};
 
 /// Returns a confirmed order of 999 cents, and the id of its payment at the sandbox.
 async fn confirmed(harness: &Harness, capture: CaptureMode) -> (OrderId, String) {
@@ -104,5 +104,19 @@ async fn the_look_up_before_a_refund_finds_a_dispute() {
     assert!(harness.ledger().await.iter().all(|(kind, _)| kind != "refund"));
     let order = harness.order(id);
     assert_eq!((order.refunds[0].state, order.balance().waiting), (RefundState::Canceled, 300));
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn the_next_sweep_continues_with_older_authorizations() {
+    let harness = Harness::new().await;
+    let (older, _) = confirmed(&harness, CaptureMode::Manual).await;
+    let (newer, _) = confirmed(&harness, CaptureMode::Manual).await;
+    let mut after = None;
+    for id in [newer, older, newer] {
+        let found = harness.context().read_blocking(|view| authorized_payments(view, after, 1)).unwrap();
+        assert_eq!(found.items, [Hint::Attempt(order::payment_id(id, 0))]);
+        after = found.next;
+    }
     harness.cluster.close().await;
 }
