@@ -293,7 +293,9 @@ pub(super) fn authorized_payments(
 }
 
 /// Returns the payments whose refund can still fail. Its order's own look-ups become rare.
-fn pending_refunds(view: &View<'_>) -> Result<Vec<Hint>, Fault> {
+///
+/// It reads only orders with calls to a provider left. Those that wait for a manual payment have none.
+pub(super) fn pending_refunds(view: &View<'_>) -> Result<Vec<Hint>, Fault> {
     let mut hints = Vec::new();
     for id in each(|after, limit| queries::work(view, after, limit)) {
         let Some(order) = view.get::<Orders>(&id?)? else { continue };

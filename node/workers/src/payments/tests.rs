@@ -217,6 +217,8 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
     let [paid, shipped, unpaid] = orders[..] else { panic!("{orders:?}") };
     harness.run(shop::payment::MarkPaid { order: paid }).await;
     harness.run(order::FulfilOrder::new(shipped, Vec::new())).await;
+    let work = harness.context().read_blocking(|view| shop::payment::queries::work(view, None, 1));
+    assert!(work.unwrap().items.is_empty(), "scans and sweeps read no order that waits for a manual payment");
     let deadline = harness.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
     let due = |now| {
         let view = harness.replica().store.view().in_scope(STORE);

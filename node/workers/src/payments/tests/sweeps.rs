@@ -4,15 +4,17 @@ use std::sync::Arc;
 
 use serde_json::json;
 use shop::ids::OrderId;
-use shop::order::{self, PlaceOrder, Status};
-use shop::payment::{CaptureMode, DisputeStatus, Provider, RefundState, RequestRefund, State};
+use shop::order::testing::Desk;
+use shop::order::{self, Orders, PlaceOrder, Status};
+use shop::payment::{CaptureMode, DisputeStatus, PaymentWork, Provider, RefundState, RequestRefund, State};
+use shop::tables::Present;
 use shopnode_cluster::testing::until;
 use shopnode_integrations::payment::{Cancel, Hint, IdempotencyKey, PaymentProvider, codes};
 
 use super::Harness;
 use crate::fixtures::order_by_card;
 use crate::payments::reread::Account;
-use crate::payments::sweep::{Sweep, authorized_payments};
+use crate::payments::sweep::{Sweep, authorized_payments, pending_refunds};
 
 /// Returns a confirmed order of 999 cents, and the id of its payment at the sandbox.
 async fn confirmed(harness: &Harness, capture: CaptureMode) -> (OrderId, String) {
@@ -119,4 +121,23 @@ async fn the_next_sweep_continues_with_older_authorizations() {
         after = found.next;
     }
     harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_pending_refund_is_found_behind_a_page_of_other_work() {
+    let harness = Harness::new().await;
+    let (id, _) = confirmed(&harness, CaptureMode::Automatic).await;
+    let payment = order::payment_id(id, 0);
+    harness.run(RequestRefund { payment, amount: Some(300) }).await;
+    let mut refunded = harness.order(id);
+    harness.cluster.close().await;
+
+    let mut desk = Desk::new();
+    for number in 0..=101 {
+        let copy = OrderId([number; 16]);
+        refunded.refunds[0].state = if number == 101 { RefundState::Pending } else { RefundState::Created };
+        desk.write::<Orders>(&copy, &refunded);
+        desk.write::<PaymentWork>(&copy, &Present);
+    }
+    assert_eq!(pending_refunds(&desk.harness.view()).unwrap(), [Hint::Attempt(payment)]);
 }
