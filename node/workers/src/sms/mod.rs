@@ -22,6 +22,7 @@ use futures::future::BoxFuture;
 use shop::Outcome;
 use shop::command::Trace;
 use shop::lease::Fence;
+use shop::pagination::each;
 use shop::sms::{
     BeginMessages, Ended, EnqueueMessages, Finding, Message, Messages, QUEUE, ReportMessages, State, Status,
     queries,
@@ -174,11 +175,13 @@ async fn push_due(
     };
     if calls.is_held_back() {
         // Look-ups go on during an outage, and come first: a provider that does not answer them gets no text.
-        let sending =
-            context.read(|view| queries::list(view, Some(Status::Sending), None, SENDING_READ)).await?;
+        let sending = context.read(|view| {
+            let all = each(|before, limit| queries::list(view, Some(Status::Sending), before, limit));
+            all.take(SENDING_READ).collect::<Result<Vec<_>, _>>()
+        });
+        let sending = sending.await?;
         let now = context.now();
-        let due =
-            sending.items.iter().filter(|(_, message)| message.state.due_at().is_some_and(|at| at <= now));
+        let due = sending.iter().filter(|(_, message)| message.state.due_at().is_some_and(|at| at <= now));
         due.for_each(|(seq, _)| push(*seq));
     }
     calls.due::<Message>(context, context.now(), |seq| seq).await?.into_iter().for_each(push);
