@@ -79,6 +79,19 @@ mod tests {
     }
 
     #[test]
+    fn all_positions_of_a_large_group_are_read() {
+        let mut harness = Harness::new();
+        harness.ok(JoinGroup { group: "g".into(), member: "a".into() });
+        for number in 0..40 {
+            let topic = format!("topic{number}");
+            harness.ok(CreateTopic { name: topic.clone(), partitions: 256, retention_days: None });
+            let positions = (0..256).map(|partition| Position { topic: topic.clone(), partition, seq: 1 });
+            harness.ok(CommitOffsets { group: "g".into(), epoch: 1, positions: positions.collect() });
+        }
+        assert_eq!(queries::offsets(&harness.view(), "g").unwrap().len(), 40 * 256);
+    }
+
+    #[test]
     fn an_offset_goes_forward_and_is_fenced() {
         let mut harness = Harness::new();
         for name in ["orders", "payments", "catalog"] {

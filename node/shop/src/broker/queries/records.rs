@@ -7,9 +7,6 @@ use crate::broker::{
 };
 use crate::pagination::Found;
 
-/// The maximum number of positions of one group that a query reads.
-const MAX_OFFSETS: usize = 10_000;
-
 /// A group's position in each partition, by topic and partition.
 pub type Offsets = Vec<((String, u16), Offset)>;
 
@@ -48,10 +45,10 @@ pub fn kafka_groups(
     Found::of(read.scan::<KafkaGroups>(span), limit)
 }
 
-/// Returns the positions of a group, by topic and partition.
+/// Returns the positions of a group, by topic and partition. The limits of those two bound them.
 pub fn offsets(read: &dyn ReadBytes, group: &str) -> Result<Offsets, Fault> {
     let span = Span::<broker::Offsets>::prefix(&group.to_owned());
-    let rows = read.scan::<broker::Offsets>(span).take(MAX_OFFSETS);
+    let rows = read.scan::<broker::Offsets>(span);
     rows.map(|row| row.map(|((_, topic, partition), offset)| ((topic, partition), offset))).collect()
 }
 
