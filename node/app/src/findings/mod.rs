@@ -140,10 +140,11 @@ fn oldest<T: Table<Key = (Timestamp, u64)>>(view: &View<'_>) -> Result<Option<Ti
     Ok(view.scan::<T>(Span::all()).next().transpose()?.map(|((at, _), _)| at))
 }
 
-/// Returns the first messages in a queue.
+/// Returns the messages that are due last. Each try makes a message due later, so no backlog of new ones can hide those that
+/// were refused.
 fn queued<R: Record + 'static>(view: &View<'_>) -> Result<Vec<R>, Fault> {
     let mut messages = Vec::new();
-    for entry in view.scan::<R::Due>(Span::all()).take(MAX_QUEUED) {
+    for entry in view.scan::<R::Due>(Span::all().reversed()).take(MAX_QUEUED) {
         let ((_, seq), _) = entry?;
         messages.extend(view.get::<R::Table>(&seq)?);
     }
