@@ -55,6 +55,7 @@ mod pages;
 mod passkeys;
 mod pickers;
 mod pricing;
+mod privacy;
 mod private_files;
 mod product_forms;
 mod providers;

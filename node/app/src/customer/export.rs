@@ -3,7 +3,6 @@
 use shop::ids::{ClientId, CustomerId, SessionId};
 use shop::oauth::Person;
 use shop::order::queries::{OwnedKey, list_of_owner};
-use shop::order::{MAX_CLAIMED, unclaimed};
 use shop::pagination::each;
 use shop::passkey::{Owner, passkeys_of};
 use shop::past_order::queries as past_orders;
@@ -14,7 +13,7 @@ use shop::user::{
 use shop::{Code, Timestamp};
 use shopnode_api_types::invoice::InvoiceView;
 use shopnode_api_types::meta::MetaPurchaseExport;
-use shopnode_api_types::order::{OrderView, UnclaimedOrderView};
+use shopnode_api_types::order::OrderView;
 use shopnode_api_types::passkey::PasskeyView;
 use shopnode_api_types::returns::ReturnView;
 use shopnode_api_types::user::{
@@ -26,6 +25,7 @@ use shopnode_gateway::{Call, Problem, ReadResult};
 use storage::{Fault, View};
 
 use super::apps::apps_of_person;
+use super::orders::all_unclaimed;
 use super::{customer_not_found, own_data};
 use crate::providers::meta::purchases_of;
 use crate::returns::returns_of_all;
@@ -39,8 +39,8 @@ fn export_of(
 ) -> Result<CustomerExport, Fault> {
     let email =
         found.personal.as_ref().and_then(|personal| personal.reveal().email_address()).map(String::as_str);
-    let of_guests = match email {
-        Some(email) => unclaimed(view, email, None, MAX_CLAIMED)?.items,
+    let unclaimed_orders = match email {
+        Some(email) => all_unclaimed(view, email)?,
         None => Vec::new(),
     };
     let about = AboutOrders::of(view, &orders.data, email, now)?;
@@ -52,7 +52,7 @@ fn export_of(
         meta_purchases: about.meta_purchases,
         withdrawals: about.withdrawals,
         subscription: crate::subscribers::of_person(view, email)?,
-        unclaimed_orders: of_guests.iter().map(|(id, order)| UnclaimedOrderView::of(*id, order)).collect(),
+        unclaimed_orders,
         business_application: None,
         past_orders: Vec::new(),
         sessions: Vec::new(),

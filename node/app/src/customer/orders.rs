@@ -3,13 +3,15 @@
 use shop::Code;
 use shop::ids::OrderId;
 use shop::order::queries::{OwnedKey, list_of_owner};
-use shop::order::{ClaimOrder, MAX_CLAIMED, unclaimed};
+use shop::order::{ClaimOrder, unclaimed};
+use shop::pagination::each;
 use shop::user::customer;
 use shopnode_api_types::order::{ClaimInput, MyOrdersQuery, OrderView, UnclaimedOrderView};
 use shopnode_api_types::{Cursor, Page, Sort};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
+use storage::{Fault, View};
 
-use super::{current_customer, customer_not_found};
+use super::{current_customer, customer_not_found, load_customer};
 use crate::orders::{is_buyer_hidden, is_current_token};
 
 /// Returns a page of the customer's own orders.
@@ -62,6 +64,12 @@ pub async fn unclaimed_orders(
     seen.await
 }
 
+/// Returns all orders that were placed with an email address and belong to nobody, newest first.
+pub(super) fn all_unclaimed(view: &View<'_>, email: &str) -> Result<Vec<UnclaimedOrderView>, Fault> {
+    let all = each(|after, limit| unclaimed(view, email, after, limit));
+    all.map(|entry| entry.map(|(id, order)| UnclaimedOrderView::of(id, &order))).collect()
+}
+
 /// Assigns orders that were placed as a guest with the customer's email address to the customer.
 ///
 /// # Errors
@@ -73,6 +81,7 @@ pub async fn claim_by_postal_code(
 ) -> Result<CommandResult, Problem> {
     let customer = current_customer(call)?;
     call.app.rate_limits.charge_claim(customer)?;
-    let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
+    let email = load_customer(call, customer).await?.1.email;
+    let unclaimed = call.read(move |view| Ok(all_unclaimed(view, &email)?)).await?.value;
     call.execute(input.command(customer, &unclaimed)?, fingerprint).await
 }

@@ -1,6 +1,6 @@
 use serde::{Deserialize, Serialize};
 use shop::ids::{CustomerId, OrderId};
-use shop::order::{ClaimByPostalCode, Order};
+use shop::order::{ClaimByPostalCode, MAX_CLAIMED, Order};
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
@@ -60,7 +60,7 @@ impl ClaimInput {
         checks.line("/postal_code", postal_code.reveal(), 0..=MAX_POSTAL_CODE_CHARS);
         checks.finish()?;
         let is_meant = |order: &&UnclaimedOrderView| self.number.is_none_or(|number| number == order.number);
-        let orders = unclaimed.iter().filter(is_meant).map(|order| order.id).collect();
+        let orders = unclaimed.iter().filter(is_meant).take(MAX_CLAIMED).map(|order| order.id).collect();
         Ok(ClaimByPostalCode { customer, orders, postal_code })
     }
 }

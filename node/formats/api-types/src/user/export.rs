@@ -54,10 +54,10 @@ pub struct CustomerExport {
     pub apps: Vec<GrantedAppView>,
     /// The email addresses that the customer had within the last 7 days.
     pub earlier_emails: Vec<EarlierEmail>,
-    /// The newest guest orders (at most 100) that were placed with the customer's email address. They are not assigned
+    /// The guest orders that were placed with the customer's email address. They are not assigned
     /// to any customer, so erasing the customer does not erase them.
     pub unclaimed_orders: Vec<UnclaimedOrderView>,
-    /// The newest orders (at most 1,000) that were imported from another system.
+    /// The orders that were imported from another system.
     #[serde(default)]
     pub past_orders: Vec<shop::past_order::PastOrder>,
     #[serde(default)]
