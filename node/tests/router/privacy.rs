@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use shop::Outcome;
+use shop::actor::Caller;
 use shop::ids::{CustomerId, OrderId};
-use shop::order::{self, PlaceOrder};
+use shop::order::{self, CancelOrder, PlaceOrder};
 
 use crate::Harness;
 use crate::pages::{Browser, harness_with};
@@ -58,4 +59,18 @@ async fn a_guest_order_behind_a_hundred_others_is_exported_and_claimed() {
     let claimed = browser.send("/account/orders", &[("number", "1001"), ("postal_code", "10115")]).await;
     assert_eq!(claimed.status, 303, "{}", claimed.text);
     assert_eq!(get(&harness, &export).await["orders"]["data"][0]["number"], 1001);
+}
+
+#[tokio::test]
+async fn an_unshipped_order_behind_many_newer_ones_keeps_its_customer_from_erasing_the_account() {
+    let harness = shop().await;
+    let mut browser = Browser::signed_in(&harness, ADA).await;
+    let ada = Some(id_of_ada(&harness).await);
+    let unshipped = place_oldest(&harness, ada).await;
+    for _ in 0..101 {
+        harness.run(CancelOrder { order: place(&harness, ada), caller: Caller::Staff });
+    }
+    assert_eq!(browser.send("/account/erase", &[("confirm", "yes")]).await.status, 409);
+    harness.run(CancelOrder { order: unshipped, caller: Caller::Staff });
+    assert_eq!(browser.send("/account/erase", &[("confirm", "yes")]).await.status, 303);
 }
