@@ -235,6 +235,8 @@ pub const MORE_LOCATIONS_SINCE: u32 = 12;
 pub const COMPRESSED_COMMANDS_SINCE: u32 = 12;
 /// Promotions follow all categories that have a parent, conditions or picked products, instead of the first 10,000.
 pub const ALL_COLLECTIONS_SINCE: u32 = 12;
+/// The erasure of carts also deletes those that have inputs of items and no checkout.
+pub const ERASED_INPUT_CARTS_SINCE: u32 = 12;
 /// Menus can have a third level.
 pub const THIRD_MENU_LEVEL_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use shop::Outcome;
 use shop::actor::Caller;
+use shop::cart::{self, CheckoutInput, CreateCart, SaveCheckout};
 use shop::ids::{CustomerId, OrderId};
 use shop::order::{self, CancelOrder, PlaceOrder};
+use shop::{Currency, Outcome, Private};
 
 use crate::Harness;
 use crate::pages::{Browser, harness_with};
@@ -73,4 +74,30 @@ async fn an_unshipped_order_behind_many_newer_ones_keeps_its_customer_from_erasi
     assert_eq!(browser.send("/account/erase", &[("confirm", "yes")]).await.status, 409);
     harness.run(CancelOrder { order: unshipped, caller: Caller::Staff });
     assert_eq!(browser.send("/account/erase", &[("confirm", "yes")]).await.status, 303);
+}
+
+fn leave_checkout(harness: &Harness) {
+    let created = harness.run(CreateCart { owner: None, currency: Currency::EUR, items: Vec::new() });
+    let Outcome::Cart(cart::Outcome::Cart(cart, _)) = created else { panic!("{created:?}") };
+    let input = CheckoutInput { email: Some(ADA.into()), fields: [("city".into(), "Berlin".into())].into() };
+    harness.run(SaveCheckout { cart, input: Some(Private(input)), sealed_codes: None });
+}
+
+#[tokio::test]
+async fn more_than_a_hundred_carts_are_exported_and_erased() {
+    let harness = shop().await;
+    Browser::signed_in(&harness, ADA).await;
+    let export = format!("privacy/export?email={ADA}");
+    let checkouts = async || get(&harness, &export).await["checkouts"].as_array().unwrap().len();
+    let by_id = format!("POST /admin/v1/customers/{}/erase", id_of_ada(&harness).await);
+    let address = json!({"email": ADA}).to_string();
+    for (line, body) in [(by_id.as_str(), ""), ("POST /admin/v1/privacy/erase", address.as_str())] {
+        for _ in 0..101 {
+            leave_checkout(&harness);
+        }
+        assert_eq!(checkouts().await, 101);
+        let erased = harness.admin(line, &[], body).await;
+        assert!(erased.status.is_success(), "{line}: {}", erased.text);
+        assert_eq!(checkouts().await, 0, "{line}");
+    }
 }

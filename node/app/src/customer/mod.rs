@@ -5,6 +5,7 @@ pub mod addresses;
 pub mod applications;
 pub mod apps;
 pub mod buyers;
+mod carts;
 pub mod email;
 pub mod export;
 pub mod identity_provider;
@@ -43,8 +44,10 @@ pub async fn erase_customer(
     client: Option<ClientId>,
 ) -> Result<Erased, Problem> {
     // Another client must learn nothing about the customer's orders.
-    if call.read(move |view| Ok(customer(view, id, client)?)).await?.value.is_some() {
+    let found = call.read(move |view| Ok(customer(view, id, client)?)).await?.value;
+    if let Some(found) = found {
         check_delivered(call, vec![id], Vec::new()).await?;
+        carts::erase_if_many(call, id, found).await?;
     }
     let invoices_kept_until = invoices_kept_until(call, vec![id], Vec::new()).await?;
     let command = |orders_after| EraseCustomer { id, client, orders_after };

@@ -1,7 +1,7 @@
 //! Answers a privacy request for an email address, whether or not it has an account.
 
 use shop::calendar::Date;
-use shop::cart::{self, CheckoutState, EraseCarts, ItemInputs};
+use shop::cart::{self, CheckoutState, ItemInputs};
 use shop::ids::{CartId, CustomerId, OrderId};
 use shop::order::{self, EraseOrders, Order, Status, drafts};
 use shop::payment::gift_card_details;
@@ -21,7 +21,7 @@ use storage::{Fault, View};
 
 use super::export::{AboutOrders, export_customer};
 use super::mentions::Mentions;
-use super::{erase_customer, load_customer, own_data};
+use super::{carts, erase_customer, load_customer, own_data};
 use crate::drafts::draft_view;
 use crate::imports::erasure::{erase_previews, personal_previews};
 use crate::invoices::retention::invoices_kept_until;
@@ -242,17 +242,6 @@ pub async fn overview(call: &Call, request: PrivacyRequest) -> Result<Overview, 
     })
 }
 
-/// Deletes the carts whose checkout has this email address.
-async fn erase_carts(call: &Call, email: String) -> Result<(), Problem> {
-    let carts = call.read(move |view| Ok(cart::queries::of_person(view, &[], Some(&email))?)).await?.value;
-    let has_more = carts.len() == cart::queries::MAX_OF_EMAIL;
-    if !carts.is_empty() {
-        call.execute_further(EraseCarts { carts }).await?;
-    }
-    let detail = "this address has too many carts to erase in one request: repeat it to erase the rest";
-    if has_more { Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1)) } else { Ok(()) }
-}
-
 /// Erases all personal data under an email address. If it stops half-way, the same request erases the rest.
 ///
 /// # Errors
@@ -268,7 +257,7 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
 /// Erases these customers and orders, and whatever else has the address.
 async fn erase(call: &Call, records: Records) -> Result<Erasure, Problem> {
     let Records { email, customers, guest_orders, has_more_orders } = records;
-    erase_carts(call, email.clone()).await?;
+    carts::erase_of_address(call, email.clone()).await?;
     let ids = customers.clone();
     let address = email.clone();
     let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&address))?)).await?.value;

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use storage::{Fault, Read, ReadBytes};
 
+use crate::cart::queries::{MAX_ERASED, first_of_person};
 use crate::cart::record::delete;
 use crate::ctx::Ctx;
 use crate::ids::{CartId, CustomerId, OrderId};
@@ -94,13 +95,13 @@ pub(crate) fn erase(ctx: &mut Ctx<'_, '_>, cart: CartId) -> Result<(), Fault> {
     if ctx.tx.contains::<CartCheckouts>(&cart)? { delete(ctx, cart) } else { Ok(()) }
 }
 
-/// Deletes a customer's cart, and those that they have left as a guest.
+/// Deletes a customer's cart, and those that they have left as a guest. If they are many, the node erases them beforehand.
 pub(crate) fn erase_of_customer(
     ctx: &mut Ctx<'_, '_>,
     customer: CustomerId,
     email: Option<&str>,
 ) -> Result<(), Fault> {
-    for cart in super::queries::of_person(&*ctx.tx, &[customer], email)? {
+    for cart in first_of_person(&*ctx.tx, &[customer], email, MAX_ERASED)? {
         delete(ctx, cart)?;
     }
     Ok(())

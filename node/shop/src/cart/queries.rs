@@ -1,5 +1,7 @@
 //! Reads carts.
 
+use std::collections::BTreeSet;
+
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::calendar::UtcOffsets;
@@ -14,8 +16,8 @@ use crate::order::Recipient;
 use crate::private::Private;
 use crate::time::Timestamp;
 
-/// The most carts that one look-up finds under an email address.
-pub const MAX_OF_EMAIL: usize = 100;
+/// The most carts of one address, or of one customer, that one command erases.
+pub const MAX_ERASED: usize = 100;
 
 /// Returns one cart. The items of an open one have the SKUs that their variants have today.
 pub fn get(read: &dyn ReadBytes, id: CartId) -> Result<Option<Cart>, Fault> {
@@ -46,19 +48,27 @@ pub fn of_person(
     customers: &[CustomerId],
     email: Option<&str>,
 ) -> Result<Vec<CartId>, Fault> {
+    first_of_person(read, customers, email, usize::MAX)
+}
+
+/// As [`of_person`], with up to `most` of the address and of each customer.
+pub(super) fn first_of_person(
+    read: &dyn ReadBytes,
+    customers: &[CustomerId],
+    email: Option<&str>,
+    most: usize,
+) -> Result<Vec<CartId>, Fault> {
     let mut carts = Vec::new();
     for hash in email.map(hash_of).into_iter().chain(customers.iter().copied().map(hash_of_customer)) {
-        for entry in read.scan(Span::<CartsByEmail>::prefix(&hash)).take(MAX_OF_EMAIL) {
-            let ((_, cart), _) = entry?;
-            if !carts.contains(&cart) {
-                carts.push(cart);
-            }
+        for entry in read.scan(Span::<CartsByEmail>::prefix(&hash)).take(most) {
+            carts.push(entry?.0.1);
         }
     }
     for customer in customers {
-        let own = of_customer(read, *customer)?.filter(|cart| !carts.contains(cart));
-        carts.extend(own);
+        carts.extend(of_customer(read, *customer)?);
     }
+    let mut seen = BTreeSet::new();
+    carts.retain(|cart| seen.insert(*cart));
     Ok(carts)
 }
 

@@ -2,13 +2,16 @@
 
 use crate::actor::{Actor, Caller};
 use crate::cart::{
-    AddItem, Cart, ChangeItem, CreateCart, Outcome, RemoveItem, ReplaceItems, TrimCarts, queries,
+    AddItem, Cart, CartRecipients, ChangeItem, CreateCart, EraseCarts, ItemInputs, Outcome, RemoveItem,
+    ReplaceItems, TrimCarts, queries,
 };
 use crate::codes::Code;
 use crate::ids::{CartId, ClientId, CustomerId};
 use crate::money::Currency;
 use crate::order::testing::{Desk, fence, lines, sku};
-use crate::order::{LineRequest, Wanted};
+use crate::order::{LineRequest, Recipient, Wanted};
+use crate::private::Private;
+use crate::version::ERASED_INPUT_CARTS_SINCE;
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -117,4 +120,18 @@ fn a_cart_remembers_the_customer_who_has_made_it() {
     desk.harness.pass_millis(40 * DAY_MILLIS);
     desk.harness.ok(TrimCarts { fence: fence(), after: None });
     assert_eq!(of(&desk, own), None);
+}
+
+#[test]
+fn a_cart_with_inputs_and_no_checkout_is_erased_once_the_version_is_raised() {
+    let mut desk = Desk::new();
+    let id = create(&mut desk, None);
+    let item = queries::get(&desk.harness.view(), id).unwrap().unwrap().items[0].id;
+    let recipients = vec![(item, Private(Recipient::default()))];
+    desk.write::<CartRecipients>(&id, &ItemInputs { recipients, ..ItemInputs::default() });
+    for (version, stays) in [(ERASED_INPUT_CARTS_SINCE - 1, true), (ERASED_INPUT_CARTS_SINCE, false)] {
+        desk.harness.active_version = version;
+        desk.harness.ok(EraseCarts { carts: vec![id] });
+        assert_eq!(queries::get(&desk.harness.view(), id).unwrap().is_some(), stays);
+    }
 }
