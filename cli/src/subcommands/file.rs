@@ -74,6 +74,7 @@ const ABOUT: Layout = details! {
     "bytes": number("bytes"),
     "checksum": text("checksum"),
     "updated": time("updated_at"),
+    "variants": flag("variants_capped", "only the first 100 are listed").optional() | omit(),
 };
 
 const VARIANTS: Layout = table! {

@@ -123,6 +123,26 @@ async fn neither_a_file_nor_its_key_is_public_and_a_variant_keeps_its_file() {
 }
 
 #[tokio::test]
+async fn a_file_says_when_it_has_more_variants_than_it_lists() {
+    let shop = shop(|_| {});
+    put(&shop, "guide", "text").await;
+    let variant = |number: u32| {
+        let options = json!({"Edition": number.to_string()});
+        json!({"sku": format!("BOOK-{number}"), "options": options, "details": {"downloads": ["guide"]}})
+    };
+    for (title, numbers, is_capped) in [("Book", 0..100, false), ("Sequel", 100..101, true)] {
+        let variants = Vec::from_iter(numbers.map(variant));
+        let product = json!({"title": title, "options": ["Edition"], "variants": variants});
+        shop.admin("POST /admin/v1/products", &[], &product.to_string()).await.expect(201);
+        let file = shop.admin("GET /admin/v1/files/guide", &[], "").await.expect(200);
+        assert_eq!(file["variants"].as_array().unwrap().len(), 100);
+        assert_eq!(file["variants_capped"], is_capped);
+        let page = shop.admin("GET /console/files/guide", &[], "").await.text;
+        assert_eq!(page.contains("Only the first 100 variants"), is_capped);
+    }
+}
+
+#[tokio::test]
 async fn an_upload_is_complete_only_with_all_its_parts() {
     let shop = shop(|_| {});
     let text = text();

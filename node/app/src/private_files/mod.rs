@@ -48,8 +48,12 @@ pub async fn find_file(call: &Call, key: &Slug) -> Result<ReadResult<PrivateFile
 /// As [`find_file`], with the file's variants.
 pub async fn describe_file(call: &Call, key: Slug) -> Result<ReadResult<PrivateFileView>, Problem> {
     let ReadResult { value: file, index } = find_file(call, &key).await?;
-    let variants = Some(variants_with(&call.app, &key).await?);
-    Ok(ReadResult { value: PrivateFileView { variants, ..PrivateFileView::of(key, file) }, index })
+    let mut variants = variants_with(&call.app, &key).await?;
+    let variants_capped = Some(variants.len() > MAX_LIMIT);
+    variants.truncate(MAX_LIMIT);
+    let value =
+        PrivateFileView { variants: Some(variants), variants_capped, ..PrivateFileView::of(key, file) };
+    Ok(ReadResult { value, index })
 }
 
 /// # Errors
@@ -103,7 +107,7 @@ async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Proble
     Ok(variants_of_each(app, std::slice::from_ref(key)).await?.pop().unwrap_or_default())
 }
 
-/// Returns the variants that have each of these files, in the order of the keys.
+/// Returns the variants that have each of these files, in the order of the keys. Each list ends at one more than [`MAX_LIMIT`].
 pub(crate) async fn variants_of_each(app: &App, keys: &[Slug]) -> Result<Vec<Vec<FileVariant>>, Problem> {
     let mut variants = vec![Vec::new(); keys.len()];
     let mut after = None;
@@ -121,9 +125,9 @@ pub(crate) async fn variants_of_each(app: &App, keys: &[Slug]) -> Result<Vec<Vec
                 title: record.title.clone(),
                 sku: sku.clone(),
             }));
-            variants.truncate(MAX_LIMIT);
+            variants.truncate(MAX_LIMIT + 1);
         }
-        if after.is_none() || variants.iter().all(|variants| variants.len() == MAX_LIMIT) {
+        if after.is_none() || variants.iter().all(|variants| variants.len() > MAX_LIMIT) {
             return Ok(variants);
         }
     }

@@ -27,6 +27,9 @@ pub struct PrivateFileView {
     /// The first 100 variants that have it. Returned only when a single file is retrieved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Vec<FileVariant>>,
+    /// Whether more variants have it than `variants` lists. Returned with `variants`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variants_capped: Option<bool>,
 }
 
 impl PrivateFileView {
@@ -39,6 +42,7 @@ impl PrivateFileView {
             checksum,
             updated_at: file.updated_at,
             variants: None,
+            variants_capped: None,
         }
     }
 }
