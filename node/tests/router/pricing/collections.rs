@@ -61,3 +61,19 @@ async fn a_discount_works_with_every_kind_of_collection() {
     shop.harness.admin("DELETE /admin/v1/categories/chosen", &["if-match: *"], "").await.expect(409);
     assert_eq!(due(&shop.quote(json!({})).await).1, 1050);
 }
+
+#[tokio::test]
+async fn a_collection_can_have_sixty_conditions() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    shop.change("PATCH /admin/v1/products/s0", json!({"tags": ["tag60"]})).await;
+    let category = |count: u32| {
+        let conditions = Vec::from_iter((1..=count).map(|number| json!({"tag": format!("tag{number}")})));
+        json!({"title": "Chosen", "details": {"conditions": conditions, "match_any": true}})
+    };
+    let refused = shop.harness.admin("POST /admin/v1/categories", &[], &category(61).to_string()).await;
+    assert_eq!(refused.expect(422)["errors"][0]["pointer"], "/details/conditions");
+    shop.change("POST /admin/v1/categories", category(60)).await;
+    let half = json!({"kind": "product_percentage", "percent": "50", "products": {"categories": ["chosen"]}});
+    shop.promote("half", half).await;
+    assert_eq!(shop.total().await, 500, "the last condition matches");
+}
