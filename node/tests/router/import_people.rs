@@ -2,7 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use shop::audit::Trail;
 use shop::user::Customers;
 use shopnode_base::terms::STORE;
@@ -179,6 +182,23 @@ async fn customers_share_log_entries_from_version_12_and_keep_their_order() {
         let emails = Vec::from_iter(customers.map(|it| it.personal.unwrap().into_inner().email));
         assert!(!shares || emails == names, "{emails:?}");
     }
+}
+
+#[tokio::test]
+async fn a_batch_of_customers_that_is_too_large_is_halved() {
+    // These notes do not compress below 80 times 3,680 bytes.
+    let row = |number: u8| {
+        let noise = Vec::from_iter((0..115).flat_map(|part| Sha256::digest([number, part])));
+        format!("c{number}@example.com,Note {}", STANDARD.encode(noise))
+    };
+    let file = format!("Email,Note\n{}\n", Vec::from_iter((0..80).map(row)).join("\n"));
+    let harness = selling().await;
+    let entries_before = harness.core.applied_now();
+    let bytes_before = harness.core.log_bytes.load(Ordering::Relaxed);
+    import(&harness, &file, "customers", 1, [80, 0, 0, 0]).await;
+    assert!(harness.core.log_bytes.load(Ordering::Relaxed) - bytes_before > 80 * 3_680);
+    const { assert!(80 * 3_680 > raft::MAX_COMMAND_BYTES) };
+    assert!(harness.core.applied_now() - entries_before < 20, "the rows still share log entries");
 }
 
 #[tokio::test]
