@@ -309,6 +309,19 @@ async fn a_batch_does_not_ship_what_its_form_has_not_shown() {
 }
 
 #[tokio::test]
+async fn the_carrier_of_a_row_has_a_visible_label() {
+    let (harness, _fake, _) = shop(&["Weg 1"]).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let page = packer.page("/console/orders/ship?orders=1001").await;
+    api(&harness, "POST /admin/v1/orders/1001/edits", json!({"add": [{"sku": "TEA", "quantity": 1}]})).await;
+    let typed = [("orders", "1001"), ("carrier", "DHL"), ("tracking/%3D1001", "JD1")];
+    let page = send(&mut packer, &page, "ship", &typed).await.text;
+    let rows = page.split_once("<table").unwrap().1;
+    has(rows, &[">Carrier</label>", "value=\"DHL\""]);
+    assert!(!rows.contains("class=\"unseen\">Carrier"), "{rows}");
+}
+
+#[tokio::test]
 async fn batches_leave_out_a_test_order_unless_staff_choose_it() {
     let (harness, _fake, _) = shop(&["Weg 1"]).await;
     let order = place(&harness, json!({"payment": {"provider": "sandbox", "method": "card_ok"}})).await;
