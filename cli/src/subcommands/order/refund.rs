@@ -3,7 +3,7 @@
 use shop::money::Money;
 use shop::payment::RefundReason;
 use shopnode_api_types::order::{FulfilmentLineInput, OrderView};
-use shopnode_api_types::payment::RefundPreview;
+use shopnode_api_types::payment::{RefundPreview, WarningView};
 use shopnode_operations::{self as op, Operation};
 
 use super::{CONFIRM, ORDER, confirm_risks, parse_line, with_open_refunds};
@@ -37,7 +37,7 @@ pub const REFUND: Verb = verb! {
         /// Show the amount without refunding it
         --dry_run: bool,
         ..CONFIRM,
-    ) => change(op::RefundOrder).says_with(typed!(refunded)).shows(&[payment::view::REFUNDS.of("refunds")])
+    ) => change(op::RefundOrder).says_with(typed!(refunded)).shows(&[payment::view::REFUNDS.of("refunds").unless_empty()])
         via refund()
 };
 
@@ -66,5 +66,25 @@ fn preview(preview: &RefundPreview) -> Vec<Table> {
 }
 
 fn refunded(order: &OrderView) -> String {
-    with_open_refunds(format!("order {} now has these refunds", order.number), order)
+    with_open_refunds(headline(order.number, &order.warnings), order)
+}
+
+fn headline(number: u64, warnings: &[WarningView]) -> String {
+    if warnings.iter().any(|warning| warning.code == WarningView::NOTHING_SENT) {
+        format!("the refund of order {number} is recorded")
+    } else {
+        format!("order {number} now has these refunds")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{WarningView, headline};
+
+    #[test]
+    fn a_refund_that_has_sent_nothing_announces_no_table() {
+        let warning = WarningView { code: WarningView::NOTHING_SENT.into(), detail: String::new() };
+        assert_eq!(headline(1001, &[warning]), "the refund of order 1001 is recorded");
+        assert_eq!(headline(1001, &[]), "order 1001 now has these refunds");
+    }
 }
