@@ -7,7 +7,7 @@ use shop::catalog::CreateCategory;
 use shop::storefront::{ArticleContent, PublishTheme, PutArticle};
 
 use super::{Shop, between, has};
-use crate::product_forms::{open, submit};
+use crate::product_forms::{open, send, submit};
 
 #[tokio::test]
 async fn every_collection_is_reachable_from_the_menu() {
@@ -155,4 +155,28 @@ async fn the_storefront_and_the_console_show_a_third_level() {
     let page = shop.browser().page("/").await;
     has(between(&page, "id=\"menu\"", "</nav>"), &["Teas", "Green"]);
     assert!(!between(&page, "<footer", "</footer>").contains("Green"));
+}
+
+#[tokio::test]
+async fn a_new_link_gets_its_submenu_before_it_is_saved() {
+    let shop = Shop::open().await;
+    let main = json!([{"title": "Shop", "url": "/collections/all"}]);
+    shop.admin("PATCH /admin/v1/storefront", json!({"menus": {"main": main}})).await;
+    let mut form = open(&shop.harness, "/console/menus").await;
+    for action in ["more:menus/main/0/links", "more:menus/main/0/links/+0/links"] {
+        form = submit(&shop.harness, &form, "menus", &[("_action", action)]).await.text;
+        has(&form, &["Add to the submenu of the new link"]);
+    }
+    let typed = [
+        ("menus/main/0/links/+0/title", "Tea"),
+        ("menus/main/0/links/+0/url", "/search"),
+        ("menus/main/0/links/+0/links/+0/title", "Green"),
+        ("menus/main/0/links/+0/links/+0/url", "/collections/goods"),
+    ];
+    send(&shop.harness, &form, "menus", &typed).await;
+    let page = shop.browser().page("/").await;
+    has(
+        between(&page, "id=\"menu\"", "</nav>"),
+        &["Tea</a><ul><li><a href=\"/collections/goods\">Green</a>"],
+    );
 }
