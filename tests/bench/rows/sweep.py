@@ -1,5 +1,8 @@
 """Runs every read and the bulk writes in a usual shop and in one of ten times the size, while orders arrive."""
 
+import contextlib
+import functools
+import itertools
 import re
 import statistics
 import sys
@@ -18,6 +21,7 @@ ROW = "sweep"
 MAX_GROWTH, MAX_DELAY_BY_READ, MAX_DELAY_BY_WRITE = 2, 3, 10
 #: Below this, the orders' own CPU time and the timer hide a request's growth.
 NOISE_MS = 1.0
+HEADINGS = ["large ms", "usual ms", "growth", "more MB", "order delay", "longest order ms", ""]
 GLANCE_S, SECOND_LOOK_S, WRITE_TURNS, SHOWN = 0.25, 3.0, 3, 15
 
 
@@ -64,8 +68,11 @@ def run(bench: Bench) -> list[Figure]:
 
 def measure(bench: Bench, usual: FilledShop, large: FilledShop) -> list[Figure]:
     alone_ms = statistics.median(_orders_alone(large) for _ in range(bench.rounds))
-    lines = [*_reads(bench, usual, large, alone_ms), *_writes(bench, usual, large)]
-    print(_listing(lines, alone_ms), file=sys.stderr, flush=True)
+    lines = []
+    for line in itertools.chain(_reads(bench, usual, large, alone_ms), _writes(bench, usual, large)):
+        print(_row(line, alone_ms), file=sys.stderr, flush=True)
+        lines.append(line)
+    print("  ".join(HEADINGS), *(_row(line, alone_ms) for line in sorted(lines, key=Line.excess_ms, reverse=True)), sep="\n", file=sys.stderr)
     bench.notes.append(f"{ROW}: {len(lines)} requests were measured. Without them, the 99th percentile of orders is {alone_ms:.2f} ms")
     bench.notes += [f"FAILED: {ROW}: {line.name}: {fault}" for line in lines for fault in _faults(line, alone_ms)]
     worst = [*sorted(lines, key=Line.excess_ms, reverse=True)[:SHOWN],
@@ -91,25 +98,28 @@ def _reads(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) 
     for target in dict.fromkeys(reads.targets()):
         if not re.search(bench.matching, target):
             continue
-        responses = [shop.api.send("GET", target.format_map(shop.samples)) for shop in (usual, large)]
-        # A route that takes only a form.
-        if responses[0].status == 405:
-            continue
-        if any(response.status >= 400 for response in responses):
-            bench.notes.append(f"FAILED: {ROW}: {target}: the statuses are {[response.status for response in responses]}")
-            continue
-        larger = max(len(responses[1].body) / max(len(responses[0].body), 1), 1) if reads.WHOLE.search(target) else 1
-        line = _read(target, usual, large, larger, GLANCE_S)
-        yield _read(target, usual, large, larger, SECOND_LOOK_S) if any(_faults(line, alone_ms)) else line
+        with _noting_failure(bench, target):
+            # The status 405 is that of a route which takes only a form.
+            if usual.api.send("GET", target.format_map(usual.samples)).status != 405:
+                lengths = [len(shop.api.get(target.format_map(shop.samples))) for shop in (usual, large)]
+                larger = max(lengths[1] / lengths[0], 1) if reads.WHOLE.search(target) else 1
+                line = _read(target, usual, large, larger, GLANCE_S)
+                yield _read(target, usual, large, larger, SECOND_LOOK_S) if any(_faults(line, alone_ms)) else line
+
+
+@contextlib.contextmanager
+def _noting_failure(bench: Bench, name: str) -> Iterator[None]:
+    """The other requests are still worth measuring."""
+    try:
+        yield
+    except RuntimeError as error:
+        bench.notes.append(f"FAILED: {ROW}: {name}: {error}")
 
 
 def _read(target: str, usual: FilledShop, large: FilledShop, larger: float, seconds: float) -> Line:
     def turns(shop: FilledShop, seconds: float) -> Iterator[writes.Action]:
-        def get() -> None:
-            if (status := shop.api.send("GET", target.format_map(shop.samples)).status) >= 400:
-                raise RuntimeError(f"{target}: {status}")
         shop.api.disconnect()
-        return repeated(get, seconds, 1)
+        return repeated(functools.partial(shop.api.get, target.format_map(shop.samples)), seconds)
 
     # A tenth of the time, so that the usual shop keeps about a tenth of the orders.
     with orders_arrive(usual):
@@ -123,11 +133,9 @@ def _read(target: str, usual: FilledShop, large: FilledShop, larger: float, seco
 def _writes(bench: Bench, usual: FilledShop, large: FilledShop) -> Iterator[Line]:
     for write in writes.WRITES:
         if re.search(bench.matching, write.name):
-            try:
+            with _noting_failure(bench, write.name):
                 in_usual, _ = _write(write, usual)
                 yield Line(write.name, in_usual, *_write(write, large), MAX_DELAY_BY_WRITE, write.larger)
-            except RuntimeError as error:
-                bench.notes.append(f"FAILED: {ROW}: {write.name}: {error}")
 
 
 def _write(write: writes.Write, shop: FilledShop) -> tuple[Cost, Sample]:
@@ -152,9 +160,6 @@ def _figure(line: Line, alone_ms: float) -> Figure:
             "cpu_ms": line.large.cpu_ms, "rounds": 1, "range": None, "beside": None, "more_is_better": False, "further": _further(line, alone_ms)}
 
 
-def _listing(lines: list[Line], alone_ms: float) -> str:
-    """Returns all lines, the worst first."""
-    headings = ["large ms", "usual ms", "growth", "more MB", "order delay", "longest order ms", "request"]
-    rows = [[*map(table.number, [line.large.cpu_ms, *_further(line, alone_ms).values()]), line.name]
-            for line in sorted(lines, key=Line.excess_ms, reverse=True)]
-    return "\n".join("  ".join(cell.rjust(len(heading)) for cell, heading in zip(row, headings)) for row in [headings, *rows])
+def _row(line: Line, alone_ms: float) -> str:
+    cells = [*map(table.number, [line.large.cpu_ms, *_further(line, alone_ms).values()]), line.name]
+    return "  ".join(cell.rjust(len(heading)) for cell, heading in zip(cells, HEADINGS))

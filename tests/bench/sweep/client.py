@@ -1,7 +1,9 @@
-"""Sends the sweep's requests over one connection, as staff or as a signed-in customer."""
+"""Sends the sweep's requests over one connection, as staff, as an API client or as a signed-in customer."""
 
+import gzip
 import http.client
 import json
+import re
 import urllib.parse
 import uuid
 from collections.abc import Mapping
@@ -21,8 +23,9 @@ class Response:
 
 
 class Client:
-    def __init__(self, address: str, staff_token: str) -> None:
-        self.address, self.staff_token = address, staff_token
+    def __init__(self, address: str, key: str) -> None:
+        #: The admin's key stands for a member of staff until one has signed in.
+        self.key = self.staff_token = key
         self.connection = http.client.HTTPConnection(address, timeout=PATIENCE_S)
         #: The customer's.
         self.cookies: dict[str, str] = {}
@@ -30,11 +33,17 @@ class Client:
     def send(self, method: str, target: str, body: bytes | None = None, headers: Mapping[str, str] = BROWSER) -> Response:
         if target.startswith(("/admin/", "/console", "/metrics")):
             identity = {"Authorization": f"Bearer {self.staff_token}"}
+        elif method == "GET" and re.match(r"/store/v1/(customers/|orders($|\?))", target):
+            identity = {"Authorization": f"Bearer {self.key}"}
         else:
             identity = {"Cookie": "; ".join(f"{name}={value}" for name, value in self.cookies.items())}
         self.connection.request(method, urllib.parse.quote(target, "/?&=,:@%"), body, {**identity, **headers})
         response = self.connection.getresponse()
         return Response(response.status, response.headers, response.read())
+
+    def get(self, target: str) -> bytes:
+        """Returns the body as it was sent, and fails for an error."""
+        return _succeeded(target, self.send("GET", target)).body
 
     def call(self, method: str, target: str, body: object = None, headers: Mapping[str, str] | None = None) -> Any:
         """Calls the API with JSON, or with the bytes of a CSV file, and fails unless that succeeds."""
@@ -62,5 +71,6 @@ class Client:
 
 def _succeeded(target: str, response: Response) -> Response:
     if response.status >= 400:
-        raise RuntimeError(f"{target}: {response.status} {response.body[:500]!r}")
+        body = gzip.decompress(response.body) if response.headers["Content-Encoding"] == "gzip" else response.body
+        raise RuntimeError(f"{target}: {response.status} {body[:500]!r}")
     return response

@@ -17,10 +17,10 @@ FREQUENT, RARE = WORDS[19], WORDS[400]
 
 #: The value of a parameter in a path, by the segment before it. Names in braces are those of `FilledShop.samples`.
 SEGMENTS = {
-    "addresses": "0", "articles": "news", "audit": "{audit}", "blogs": "news", "cart": "BENCH-1:1", "carts": "{cart}",
+    "addresses": "0", "articles": "news", "audit": "{audit}", "blogs": "news", "cart": "{items}", "carts": "{cart}",
     "categories": "collection-1", "clients": "{client}", "collections": "collection-1", "customers": "{customer}", "discount": "CODE1",
     "discounts": "once", "drafts": "{draft}", "errors": "not_found", "fields": "material", "gift-cards": "{gift_card}", "history": "{audit}",
-    "imports": "{job}", "invoices": "{invoice}", "jobs": "{job}", "languages": "de", "locations": "{location}", "manual": "orders",
+    "imports": "{job}", "invoices": "{invoice}", "jobs": "{job}", "languages": "de", "locations": "{location}", "manual": "orders.md",
     "news": "article-1", "orders": "{order}", "{order}": "{token}", "pages": "page-1", "payments": "{payment}", "policies": "page-1",
     "product-fields": "material", "products": "{product}", "promotions": "once", "returns": "{return}", "staff": "{staff}",
     "subscribers": "{subscriber}", "tagged": "tea", "variants": "{variant}", "withdrawals": "{withdrawal}", "": "old/1",
@@ -29,7 +29,7 @@ SEGMENTS = {
 FILTERS = {
     "q": [FREQUENT, RARE, RARE[:4], "nothing"], "email": ["ada@example.org"], "sku": ["BENCH-1"], "vendor": ["Vendor 1"], "tag": [COMMON_TAG],
     "category": ["type-1"], "collection": ["common"], "option": ["Size:L"], "price[gte]": ["5000"], "customer_id": ["{customer}"],
-    "country": ["AT"], "currency": ["EUR"], "total[gte]": ["20000"], "orders": ["{orders}"], "order_id": ["{order}"], "order": ["{order}"],
+    "country": ["AT"], "currency": ["EUR"], "total[gte]": ["20000&currency=EUR"], "orders": ["{orders}"], "order_id": ["{order}"], "order": ["{order}"],
     "product": ["{wide}"], "location_id": ["{location}"], "page": ["3"], "key": ["erp"], "value": ["1"], "amount": ["1000"], "ending": ["ABCD"],
     "object": ["{product}"], "command": ["catalog.create"], "text": ["nothing"], "method": ["GET"], "path": ["/"], "address": ["127.0.0.1"],
     "created_at[lt]": ["2020-01-01T00:00:00Z"], "updated_at[lt]": ["2020-01-01T00:00:00Z"],
@@ -38,7 +38,8 @@ LIST = ["", "?sort=price", "?sort=-price&in_stock=true&option=Size:L", "?vendor=
 SEARCHES = [f"?q={words}" for words in (FREQUENT, RARE, RARE[:4], f"{FREQUENT} {RARE}", RARE[:2] + RARE[3] + RARE[2] + RARE[4:], "nothing")]
 #: The targets of the routes that need more than `SEGMENTS`.
 TARGETS = {
-    "/collections/{slug}": [f"/collections/{slug}{query}" for slug in ("all", "common", "collection-1", "collection-4") for query in LIST],
+    "/collections/{slug}": [*(f"/collections/{slug}{query}" for slug in ("all", "common", "collection-1") for query in LIST), "/collections/collection-4"],
+    "/admin/v1/metadata/products": ["/admin/v1/metadata/products?key=erp&value=1"],
     "/collections/{collection}/products/{slug}": ["/collections/common/products/bench-10"],
     "/products/{slug}": ["/products/bench-1", "/products/wide-1"],
     "/search": [f"/search{query}" for query in SEARCHES],
@@ -54,7 +55,7 @@ TARGETS = {
     "/console/products/change": ["/console/products/change?ids={products}"],
     "/console/products/delete": ["/console/products/delete?ids={products}"],
     "/console/collections/{slug}": [f"/console/collections/{slug}" for slug in ("common", "collection-1", "collection-4")],
-    "/console/customers/guest": ["/console/customers/guest?email=ada@example.org"],
+    "/console/customers/guest": ["/console/customers/guest?email={guest}"],
     "/console/customers/privacy": ["/console/customers/privacy?email=ada@example.org"],
     "/console/customers/privacy/export": ["/console/customers/privacy/export?email=ada@example.org"],
     "/console/stock": ["/console/stock", "/console/stock?low=true", f"/console/stock?q={FREQUENT}"],
@@ -68,6 +69,9 @@ LEFT_OUT = {
     r"/(connections|labels|webhooks|groups|topics|themes?|traces|passkeys|applications|methods|fonts|texts|emails|notifications)/\{": "the shop has no such record",
     r"/carrier-services|/pickup-points|/label-file|/console/labels/|/label$": "it needs a carrier",
     r"/login/provider|/oauth/|/device$": "it needs another party to a sign-in",
+    r"/last-restore|/business|/payment-link|/legal-guarantee|^/forms/": "it shows one record, which the shop lacks",
+    r"^/subscription/|^/cart/restore": "it needs a link from an email",
+    r"^/console/live": "it is a stream of events",
 }
 #: These responses have all records of a kind, or a record that is larger in the large shop, so their time may grow with their length.
 WHOLE = re.compile(r"/exports?\b|/feeds/|/sitemap|format=csv|\{wide\}|/products/wide-|/codes$")

@@ -1,5 +1,6 @@
 """Fills a shop through its API. The large one has ten times the records of the usual one."""
 
+import html
 import itertools
 import re
 import sys
@@ -111,7 +112,7 @@ class FilledShop(Shop):
         call = self.api.call
         call("PUT", "/admin/v1/tax", {"home": "DE", "prices_include_tax": True})
         identity = {"address": ADDRESS, "email": "shop@example.com", "vat_id": "DE136695976"}
-        call("PATCH", "/admin/v1/storefront", {"access": "open", "identity": identity, "forms": {"newsletter": True, "contact": True}})
+        call("PATCH", "/admin/v1/storefront", {"access": "open", "identity": identity})
         call("PATCH", "/admin/v1/invoice-settings", {"issue_on": "payment"})
         call("POST", "/admin/v1/product-fields", {"key": "material", "label": "Material"})
         self.samples |= {"client": self.client["client_id"], "staff": call("GET", "/admin/v1/staff")["data"][0]["id"],
@@ -131,7 +132,7 @@ class FilledShop(Shop):
                                                        "variants": variants})
         product = call("GET", "/store/v1/products/bench-1")
         self.samples |= {"job": job["id"], "wide": wide["id"], "product": product["id"], "variant": product["variants"][0]["id"],
-                         "products": ",".join(self.ids("/admin/v1/products?sort=created_at", 50)), "wide_skus": ",".join(self.wide_skus(50))}
+                         "products": ",".join(self.ids("/admin/v1/products?sort=created_at", 50))}
 
     def _content(self) -> None:
         self.imports(files.pages(self.share(50)), "pages")
@@ -190,8 +191,9 @@ class FilledShop(Shop):
         cart = call("POST", "/store/v1/carts", {"currency": "EUR", "items": [{"sku": sku, "quantity": 1} for sku in dict.fromkeys(skus)]})
         self.api.submit("/cart/quick-order", {"items": "\n".join(f"{sku}; 1" for sku in dict.fromkeys(skus))})
         call("POST", "/store/v1/me/addresses", ADDRESS)
-        link = self.api.send("GET", "/account/orders", headers={}).body.decode().partition(f"/orders/{order['id']}/")[2]
+        link = html.unescape(self.api.send("GET", "/account/orders", headers={}).body.decode()).partition(f"/orders/{order['id']}/")[2]
         self.samples |= {"order": order["id"], "token": link.partition('"')[0], "orders": ",".join(to_ship),
                          "return": returned["id"], "invoice": invoice[0]["id"], "cart": cart["id"],
                          "payment": call("GET", "/admin/v1/payments")["data"][0]["id"],
+                         "items": ",".join(f"{sku}:1" for sku in dict.fromkeys(skus)), "guest": call("GET", "/admin/v1/guests")["data"][0]["email"],
                          "audit": str(call("GET", "/admin/v1/audit")["data"][0]["index"])}

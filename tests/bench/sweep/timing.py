@@ -3,7 +3,7 @@
 import contextlib
 import statistics
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from harness import load, processes
@@ -49,9 +49,9 @@ def cost(shop: FilledShop, turns: Iterator[Action]) -> Cost:
     return Cost(statistics.median(times), processes.peak_mb(pid) - before_mb)
 
 
-def repeated(action: Callable[[], object], seconds: float, times: int) -> Iterator[Action]:
-    """Yields the action for this long, and at least so many times."""
+def repeated(action: Action, seconds: float) -> Iterator[Action]:
+    """Yields the action for this long, and at least once."""
     end = time.monotonic() + seconds
-    while times > 0 or time.monotonic() < end:
-        times -= 1
+    yield action
+    while time.monotonic() < end:
         yield action
