@@ -53,8 +53,8 @@ def run(bench: Bench) -> list[Figure]:
 
     One client repeats each request for a quarter of a second. A read that exceeds a bound is then repeated for three seconds, and those figures count.
     *CPU ms* is the median of the node's CPU time from the request to its response; for a write, until the read model has the change. *Growth* is the
-    large shop's time divided by the usual one's, and for exports, feeds and the largest products also by the growth of the response or the product.
-    *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the client. The table has the worst lines by growth, by
+    large shop's time divided by the usual one's, and by the growth of the job: that of the response for exports, feeds and the largest products, and 10 for
+    reports and searches that read all orders or log lines of a period. *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the client. The table has the worst lines by growth, by
     order delay and by memory, and the run prints all.
 
     The benchmark fails if a request grows more than 2 times and by more than 1 ms beyond that, or at an order delay above 3 for a read or 10 for a write.
@@ -102,9 +102,15 @@ def _reads(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) 
             # The status 405 is that of a route which takes only a form.
             if usual.api.send("GET", target.format_map(usual.samples)).status != 405:
                 lengths = [len(shop.api.get(target.format_map(shop.samples))) for shop in (usual, large)]
-                larger = max(lengths[1] / lengths[0], 1) if reads.WHOLE.search(target) else 1
+                larger = _larger(target, *lengths)
                 line = _read(target, usual, large, larger, GLANCE_S)
                 yield _read(target, usual, large, larger, SECOND_LOOK_S) if any(_faults(line, alone_ms)) else line
+
+
+def _larger(target: str, usual_bytes: int, large_bytes: int) -> float:
+    if reads.OF_A_PERIOD.search(target):
+        return 10
+    return max(large_bytes / usual_bytes, 1) if reads.WHOLE.search(target) else 1
 
 
 @contextlib.contextmanager

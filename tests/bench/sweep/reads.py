@@ -75,6 +75,8 @@ LEFT_OUT = {
 }
 #: These responses have all records of a kind, or a record that is larger in the large shop, so their time may grow with their length.
 WHOLE = re.compile(r"/exports?\b|/feeds/|/sitemap|format=csv|\{wide\}|/products/wide-|/codes$")
+#: These read all orders, log lines or spans of a period, of which the large shop has ten times as many.
+OF_A_PERIOD = re.compile(r"/reports/(tax|books|one-stop-shop|sales\?by=product)|/console/books|/(logs|traces)\b")
 
 
 def routes() -> Iterator[str]:

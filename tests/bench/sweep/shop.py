@@ -21,7 +21,6 @@ CONFIGURATION = {"SHOPNODE_RATE_LIMIT__ENABLED": "false", "SHOPNODE_CACHE__MEMOR
 ADDRESS = {"name": "Ada Buyer", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"}
 CUSTOMER = "ada@example.org"
 WIDE_PRODUCTS = 6
-ROWS_PER_FILE = 10_000
 PATIENCE_S = 1_800
 
 
@@ -120,16 +119,18 @@ class FilledShop(Shop):
 
     def _catalogue(self) -> None:
         call, collections = self.api.call, self.share(500)
-        for first in range(0, self.skus, ROWS_PER_FILE):
-            job = self.imports(files.products(range(self.skus)[first:first + ROWS_PER_FILE], tags=len(collections) * 4 // 5))
-        self.imports(files.collections(collections, self.skus), "collections")
-        call("POST", "/admin/v1/categories", {"title": "Common", "details": {"conditions": [{"tag": files.COMMON_TAG}]}})
+        half, tags = self.skus // 2, len(collections) * 4 // 5
+        self.imports(files.products(range(half), tags))
+        # In the middle, they are on no list's first page.
         for number in range(WIDE_PRODUCTS):
             variants = [{"sku": f"WIDE-{number}-{place}", "options": {"Length": f"{place % 50} cm", "Width": f"{place // 50} cm"},
                          "prices": [{"amount": 1_000 + place, "currency": "EUR"}], "stock": [{"on_hand": files.ON_HAND}]}
                         for place in range(self.variants)]
             wide = call("POST", "/admin/v1/products", {"title": f"Wide {number}", "status": "published", "options": ["Length", "Width"],
                                                        "variants": variants})
+        job = self.imports(files.products(range(half, self.skus), tags))
+        self.imports(files.collections(collections, self.skus), "collections")
+        call("POST", "/admin/v1/categories", {"title": "Common", "details": {"conditions": [{"tag": files.COMMON_TAG}]}})
         product = call("GET", "/store/v1/products/bench-1")
         self.samples |= {"job": job["id"], "wide": wide["id"], "product": product["id"], "variant": product["variants"][0]["id"],
                          "products": ",".join(self.ids("/admin/v1/products?sort=created_at", 50))}
