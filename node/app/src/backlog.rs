@@ -1,20 +1,15 @@
 //! Counts the work that is waiting, for metrics and findings.
 
+use shop::Timestamp;
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::metrics::Backlog;
-use shopnode_workers::backlog::Part;
+use storage::{Fault, View};
 
-/// Counts the backlogs in this node's state, from `first` on.
-pub async fn count_backlog(app: &App, first: Part) -> Result<Backlog, Problem> {
+/// Counts the backlogs in this node's state, with a function of [`shopnode_workers::backlog`].
+pub async fn count_backlog(
+    app: &App,
+    count: fn(&View<'_>, Timestamp) -> Result<Backlog, Fault>,
+) -> Result<Backlog, Problem> {
     let now = app.clock.now();
-    let mut backlog = Backlog::default();
-    let mut part = Some(first);
-    while let Some(next) = part {
-        let step = app.read_local(move |view| {
-            let part = shopnode_workers::backlog::step(&mut backlog, view, now, next)?;
-            Ok((part, backlog))
-        });
-        (part, backlog) = step.await?.value;
-    }
-    Ok(backlog)
+    Ok(app.read_local(move |view| Ok(count(view, now)?)).await?.value)
 }

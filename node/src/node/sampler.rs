@@ -8,7 +8,7 @@ use shopnode_base::clock::wall_us;
 use shopnode_gateway::App;
 use shopnode_telemetry::samples::{Reading, Rollup, SAMPLE_US};
 use shopnode_telemetry::store::Store;
-use shopnode_workers::backlog::Part;
+use shopnode_workers::backlog::for_samples;
 
 use super::Node;
 
@@ -22,7 +22,7 @@ pub async fn run(node: Arc<Node>, app: App, store: Arc<Store>) {
         let now_us = wall_us();
         let time_us = (now_us + SAMPLE_US / 10).next_multiple_of(SAMPLE_US);
         tokio::time::sleep(Duration::from_micros(time_us - now_us)).await;
-        if let Ok(backlog) = count_backlog(&app, Part::QUEUES).await {
+        if let Ok(backlog) = count_backlog(&app, for_samples).await {
             node.metrics.shop.sample_queues(&backlog);
         }
         node.replica.sample(&node.metrics);

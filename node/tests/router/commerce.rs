@@ -9,8 +9,7 @@ use shop::broker::{CommitOffsets, CreateTopic, JoinGroup, Position, PublishEvent
 use shopnode_base::terms::STORE;
 use shopnode_cluster::services::Core;
 use shopnode_gateway::testing::WEBHOOK_SECRET;
-use shopnode_telemetry::metrics::Backlog;
-use shopnode_workers::backlog::Part;
+use shopnode_workers::backlog::{for_metrics, for_samples};
 
 use crate::Harness;
 
@@ -420,16 +419,8 @@ async fn a_product_too_large_for_one_command_does_not_keep_the_others_out() {
 #[tokio::test]
 async fn what_waits_is_counted_in_the_state() {
     let harness = selling().await;
-    let count = || {
-        let mut backlog = Backlog::default();
-        let mut part = Some(Part::FIRST);
-        while let Some(next) = part {
-            let view = harness.core.store().view().in_scope(STORE);
-            part =
-                shopnode_workers::backlog::step(&mut backlog, &view, harness.app.clock.now(), next).unwrap();
-        }
-        backlog
-    };
+    let view = || harness.core.store().view().in_scope(STORE);
+    let count = || for_metrics(&view(), harness.app.clock.now()).unwrap();
     harness.call(PLACE, &["idempotency-key: a"], &invoice()).await.expect(201);
     let card = order(json!({"provider": "sandbox", "method": "card_ok"}));
     harness.call(PLACE, &["idempotency-key: b"], &card).await.expect(201);
@@ -462,6 +453,13 @@ async fn what_waits_is_counted_in_the_state() {
     // A manual payment, and one by card.
     assert_eq!(backlog.payments["created"], 2);
     assert_eq!((backlog.payments["authorized"], backlog.active_holds, backlog.payments_due), (0, 1, 1));
+
+    for number in 0..200 {
+        harness.run(JoinGroup { group: format!("billing-{number}"), member: "m".into() });
+    }
+    let sample = for_samples(&view(), harness.app.clock.now()).unwrap();
+    assert_eq!(sample.group_lag.len(), 201);
+    assert_eq!(sample.payments_due, backlog.payments_due, "both set the same gauge");
 }
 
 #[tokio::test]

@@ -33,7 +33,7 @@ use shop::sms::{self, MessagesDue};
 use shop::{Timestamp, cluster};
 use shopnode_api_types::cluster::FindingView;
 use shopnode_gateway::{App, Problem};
-use shopnode_workers::backlog::Part;
+use shopnode_workers::backlog::for_findings;
 use storage::{Fault, Read, Span, Table, View};
 
 pub(crate) use self::rules::backups::are_on_the_only_disk;
@@ -48,7 +48,7 @@ const MAX_QUEUED: usize = 200;
 pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let (cluster, clocks, of_config) =
         tokio::join!(app.cluster.view(), app.cluster.clocks(), config::find(app));
-    let backlog = count_backlog(app, Part::FIRST).await?;
+    let backlog = count_backlog(app, for_findings).await?;
     let https_lifetime_ms = app.metrics.tls.certificate_lifetime_ms();
     let mut work =
         app.read_local(move |view| Ok(Work { backlog, https_lifetime_ms, ..work(view)? })).await?.value;

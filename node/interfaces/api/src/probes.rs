@@ -12,7 +12,7 @@ use shopnode_app::backlog::count_backlog;
 use shopnode_gateway::{App, Call, Problem, json, unauthenticated};
 use shopnode_operations as op;
 use shopnode_telemetry::metrics;
-use shopnode_workers::backlog::Part;
+use shopnode_workers::backlog::for_metrics;
 
 use crate::adapter::Api;
 
@@ -43,7 +43,7 @@ async fn count(app: &App) {
         return;
     }
     *counted = Some(Instant::now());
-    match tokio::time::timeout(COUNT_WITHIN, count_backlog(app, Part::FIRST)).await {
+    match tokio::time::timeout(COUNT_WITHIN, count_backlog(app, for_metrics)).await {
         Ok(Ok(backlog)) => app.metrics.shop.sample(&backlog),
         ended => {
             tracing::warn!(problem = ?ended.err().map(|_| "timed out"), "failed to count the backlogs")

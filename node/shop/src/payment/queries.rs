@@ -1,10 +1,12 @@
 //! Reads payments: the workers' queue, attempts and refunds by id, and unmatched objects.
 
+use std::collections::BTreeSet;
+
 use storage::{Fault, Read, ReadBytes, Span, Table};
 
 use crate::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::queries::load;
-use crate::order::{Order, Orders, OrdersByStatus};
+use crate::order::{Order, Orders, OrdersByStatus, Status};
 use crate::pagination::Found;
 use crate::payment::by_state::{self, IndexProgress, PaymentsByState};
 use crate::payment::{
@@ -55,6 +57,43 @@ fn has(order: &Order, state: State) -> bool {
 }
 
 type Ids<'a> = Box<dyn Iterator<Item = Result<OrderId, Fault>> + 'a>;
+
+/// Returns the orders that may have a [warning](super::Warning) about their authorization: those that have one, and open
+/// ones whose authorization was voided. It reads only keys.
+pub fn orders_with_authorization(read: &dyn ReadBytes) -> Result<BTreeSet<OrderId>, Fault> {
+    let mut found = BTreeSet::new();
+    for state in [State::Authorized, State::Voiding] {
+        for entry in read.scan(Span::<PaymentsByState>::prefix(&state.key())) {
+            let ((_, id), _) = entry?;
+            found.insert(id);
+        }
+    }
+    // Voided payments are listed forever, and open orders can be many. So each list skips ahead to the other's next order.
+    let voided = State::Voided.key();
+    let open = Status::Open.key();
+    let mut rest = Span::<PaymentsByState>::prefix(&voided);
+    while let Some(id) = first_under(read, voided, rest)?
+        && let Some(next_open) = first_under(read, open, Span::<OrdersByStatus>::from(&(open, id)))?
+    {
+        if next_open == id {
+            found.insert(id);
+            rest = Span::<PaymentsByState>::after(&(voided, id));
+        } else {
+            rest = Span::<PaymentsByState>::from(&(voided, next_open));
+        }
+    }
+    Ok(found)
+}
+
+/// Returns the first order of a span, if it is listed under this state or status.
+fn first_under<T: Table<Key = (u8, OrderId)>>(
+    read: &dyn ReadBytes,
+    key: u8,
+    span: Span<T>,
+) -> Result<Option<OrderId>, Fault> {
+    let first = read.scan(span).next().transpose()?;
+    Ok(first.and_then(|((under, id), _)| (under == key).then_some(id)))
+}
 
 /// Returns whether the index of failed refunds is complete.
 pub fn failed_refunds_are_indexed(read: &dyn ReadBytes) -> Result<bool, Fault> {

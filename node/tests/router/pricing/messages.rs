@@ -14,7 +14,7 @@ use shopnode_base::terms::STORE;
 use shopnode_cluster::services::Core;
 use shopnode_integrations::email::templates::Rendered;
 use shopnode_telemetry::metrics::Backlog;
-use shopnode_workers::backlog::Part;
+use shopnode_workers::backlog::for_findings;
 use shopnode_workers::{email, sms};
 
 use super::{Shop, each, eur, id};
@@ -41,10 +41,7 @@ impl Shop {
 
     fn backlog(&self) -> Backlog {
         let view = self.harness.core.store().view().in_scope(STORE);
-        let mut backlog = Backlog::default();
-        shopnode_workers::backlog::step(&mut backlog, &view, self.harness.app.clock.now(), Part::FIRST)
-            .unwrap();
-        backlog
+        for_findings(&view, self.harness.app.clock.now()).unwrap()
     }
 
     fn texts(&self) -> Vec<String> {

@@ -28,7 +28,6 @@ use shopnode_cluster::testing::{Cluster, LIMIT, until};
 use shopnode_integrations::email::smtp::testing::{Protection, Script, Scripted};
 use shopnode_integrations::email::{Mailer, MailerConfig, Security};
 use shopnode_telemetry::Metrics;
-use shopnode_telemetry::metrics::Backlog;
 use storage::{Read, Span};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -36,7 +35,7 @@ use tokio_util::sync::CancellationToken;
 use super::rush::{DELAY_MILLIS, Rush};
 use super::send::{MAX_UNANSWERED, MIN_TRIES, PATIENCE_MILLIS};
 use super::{Notifications, derive};
-use crate::backlog::Part;
+use crate::backlog::for_findings;
 use crate::fixtures::{Log, free_sample, order_by_card, order_of_sample};
 use crate::supervisor::Supervisor;
 use crate::{Mail, WorkerContext};
@@ -396,9 +395,7 @@ async fn a_failed_refund_is_logged_once_for_the_operator() {
 
     let waiting = || {
         let view = harness.cluster.replica(1).store.view().in_scope(STORE);
-        let mut backlog = Backlog::default();
-        crate::backlog::step(&mut backlog, &view, harness.cluster.clock(1).now(), Part::FIRST).unwrap();
-        backlog.refunds_failed
+        for_findings(&view, harness.cluster.clock(1).now()).unwrap().refunds_failed
     };
     assert_eq!(waiting(), 0, "nothing is known without an index");
     harness.run(TakeLease { queue: "retention".into(), holder: 1, after_epoch: 0 }).await;

@@ -11,7 +11,7 @@ pub struct Backlog {
     pub group_lag: BTreeMap<String, u64>,
     /// The age of the oldest event that each enabled webhook endpoint lacks.
     pub webhook_lag_seconds: BTreeMap<String, u64>,
-    /// Payment attempts that are not final, by state. Empty until the index of states has all orders.
+    /// Payment attempts that are not final, by state.
     pub payments: BTreeMap<&'static str, u64>,
     /// Orders that have work at a payment provider now.
     pub payments_due: u64,

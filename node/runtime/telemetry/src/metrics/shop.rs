@@ -37,7 +37,7 @@ impl ShopMetrics {
             )?,
             group_lag: register.gauges(
                 "consumer_group_lag_events",
-                "Events that a consumer group has not finished, in its slowest partition; for the first 200 groups.",
+                "Events that a consumer group has not finished, in its slowest partition.",
                 &["group"],
             )?,
             webhook_lag: register.gauges(

@@ -7,10 +7,11 @@ use crate::codes::Code;
 use crate::ids::OrderId;
 use crate::lease::Fence;
 use crate::order::testing::{Desk, QUEUE, fence, lines};
-use crate::order::{EraseOrders, ExpireOrder, Orders, Status};
+use crate::order::{EraseOrders, ExpireOrder, Orders, OrdersByStatus, Status};
 use crate::outcome::Outcome;
-use crate::payment::queries::{MAX_LOOKED_AT, orders_with};
+use crate::payment::queries::{MAX_LOOKED_AT, orders_with, orders_with_authorization};
 use crate::payment::{IndexProgress, IndexStates, Operation, PaymentsByState, State, StatesIndexed};
+use crate::tables::Present;
 
 fn index(orders: u32) -> IndexStates {
     IndexStates { fence: fence(), orders }
@@ -107,4 +108,32 @@ fn an_order_that_ends_leaves_no_entry_behind() {
     let (order, payment) = ordered(&mut desk);
     desk.send(payment, Operation::Authorize, 1);
     assert_eq!(list(&desk, State::Sending, 9).0, [order]);
+}
+
+#[test]
+fn authorizations_are_found_without_other_open_orders_or_past_voids() {
+    let orders = [
+        (Status::Canceled, State::Voided, false),
+        (Status::Open, State::Captured, false),
+        (Status::Open, State::Voided, true),
+        (Status::Open, State::Voided, true),
+        (Status::Canceled, State::Voided, false),
+        (Status::Canceled, State::Voided, false),
+        (Status::Open, State::Voided, true),
+        (Status::Open, State::Authorized, true),
+        (Status::Open, State::Voiding, true),
+        (Status::Open, State::Declined, false),
+        (Status::Completed, State::Voided, false),
+    ];
+    let mut desk = Desk::new();
+    let mut expected = Vec::new();
+    // It is asked after each order, so that the lists end in different ways.
+    for (number, (status, state, is_found)) in (1..=u8::MAX).zip(orders) {
+        let id = OrderId([number; 16]);
+        desk.write::<OrdersByStatus>(&(status.key(), id), &Present);
+        desk.write::<PaymentsByState>(&(state.key(), id), &Present);
+        expected.extend(is_found.then_some(id));
+        let found = orders_with_authorization(&desk.harness.view()).unwrap();
+        assert_eq!(Vec::from_iter(found), expected);
+    }
 }
