@@ -160,13 +160,11 @@ async fn execute(call: &Call, command: Command, fingerprint: [u8; 32], returned:
 }
 
 fn describe(app: App, version: Version) -> impl FnOnce(&View<'_>) -> Result<DesignView, Problem> {
-    // This may open a view, so it cannot run inside one.
-    let sends_email = app.customers_sign_in();
     move |view| {
         let state = design_state(view)?;
         let has_draft = state.draft.is_some();
         let design = state.draft.filter(|_| version == Version::Draft).map_or_else(|| published(view), Ok)?;
-        let warnings = app.themes.live(view)?.warnings(view, &design, sends_email)?;
+        let warnings = app.themes.live(view)?.warnings(view, &design, app.customers_sign_in())?;
         Ok(DesignView {
             design,
             has_draft,

@@ -59,20 +59,17 @@ pub async fn expire(app: &App, now: Timestamp) -> Result<(), Problem> {
 }
 
 async fn due(app: &App, now: Timestamp) -> Result<Vec<([u8; 32], NewImage)>, Problem> {
-    let mut due = Vec::new();
-    let mut after: Option<[u8; 32]> = None;
-    loop {
-        let read = app.read_local(move |view| {
-            let records = view.scan::<NewImages>(after.as_ref().map_or_else(Span::all, Span::after));
-            Ok(records.take(RECORDS_PER_READ).collect::<Result<Vec<_>, _>>()?)
-        });
-        let records = read.await?.value;
-        after = records.last().map(|(hash, _)| *hash);
-        due.extend(records.into_iter().filter(|(_, image)| image.due_at <= now));
-        if after.is_none() || due.len() >= MAX_DUE {
-            return Ok(due);
+    let read = app.read_local(move |view| {
+        let mut due = Vec::new();
+        for record in view.scan::<NewImages>(Span::all()) {
+            due.extend(Some(record?).filter(|(_, image)| image.due_at <= now));
+            if due.len() == MAX_DUE {
+                break;
+            }
         }
-    }
+        Ok(due)
+    });
+    Ok(read.await?.value)
 }
 
 struct Sought {

@@ -17,9 +17,6 @@ use shopnode_sql::{Lane, lists};
 
 use crate::table_search::search_table;
 
-/// A view that stays open holds memory.
-const ORDERS_PER_VIEW: usize = 100;
-
 /// A record, and what it says about the person as a recipient.
 type Gift = (Mention, Vec<Private<Recipient>>);
 
@@ -51,7 +48,7 @@ impl Mentions {
                     });
                     let orders = orders.await?.value;
                     found.has_more = orders.len() > max_orders;
-                    found.add(gifts_in_orders(call, &email, &orders).await?);
+                    found.add(gifts_in_orders(call, email, orders).await?);
                 }
                 OfAddress::Drafts => found.add(gifts_in_drafts(call, email).await?),
                 OfAddress::CartRecipients => found.add(gifts_in_carts(call, email).await?),
@@ -87,26 +84,18 @@ fn gift(email: &str, record: Mention, mut recipients: Vec<Private<Recipient>>) -
     (!recipients.is_empty()).then_some((record, recipients))
 }
 
-async fn gifts_in_orders(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>, Problem> {
-    let mut all = Vec::new();
-    for ids in orders.chunks(ORDERS_PER_VIEW) {
-        let ids = ids.to_vec();
-        let email = email.to_owned();
-        let in_orders = call.read(move |view| {
-            let mut found = Vec::new();
-            for id in ids {
-                if let Some(Private(personal)) =
-                    order::queries::get(view, id)?.and_then(|order| order.personal)
-                {
-                    let recipients = personal.recipients.into_values().map(Private).collect();
-                    found.extend(gift(&email, Mention::OrderRecipient(id), recipients));
-                }
+async fn gifts_in_orders(call: &Call, email: String, orders: Vec<OrderId>) -> Result<Vec<Gift>, Problem> {
+    let in_orders = call.read(move |view| {
+        let mut found = Vec::new();
+        for id in orders {
+            if let Some(Private(personal)) = order::queries::get(view, id)?.and_then(|order| order.personal) {
+                let recipients = personal.recipients.into_values().map(Private).collect();
+                found.extend(gift(&email, Mention::OrderRecipient(id), recipients));
             }
-            Ok(found)
-        });
-        all.extend(in_orders.await?.value);
-    }
-    Ok(all)
+        }
+        Ok(found)
+    });
+    Ok(in_orders.await?.value)
 }
 
 async fn gifts_in_drafts(call: &Call, email: String) -> Result<Vec<Gift>, Problem> {

@@ -13,9 +13,6 @@ use storage::Read;
 
 use crate::request::derived_secret;
 
-/// An open view delays new orders, so each reads only a part of the codes.
-const CODES_IN_A_VIEW: usize = 500;
-
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn find_promotion(call: &Call, name: &Slug) -> Result<ReadResult<PromotionView>, Problem> {
@@ -110,27 +107,19 @@ pub async fn generate_codes(
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn codes_csv(call: &Call, name: &Slug) -> Result<ReadResult<String>, Problem> {
-    let index = find_promotion(call, name).await?.index;
-    let mut csv = String::from("code,status\r\n");
-    let mut after = None;
-    for _ in 0..MAX_PER_PROMOTION.div_ceil(CODES_IN_A_VIEW as u64) {
-        let name = name.clone();
-        let step = call.app.read_local(move |view| {
-            let mut found = codes::list(view, &name, after, CODES_IN_A_VIEW)?;
-            for code in &found {
-                let status = match uses::of_code(view, &name, code)? {
-                    Uses { used: 1.., .. } => "used",
-                    Uses { held: 1.., .. } => "held",
-                    Uses { .. } => "unused",
-                };
-                csv.extend([code.as_str(), ",", status, "\r\n"]);
-            }
-            Ok((csv, found.pop()))
-        });
-        (csv, after) = step.await?.value;
-        if after.is_none() {
-            break;
+    find_promotion(call, name).await?;
+    let name = name.clone();
+    let read = call.app.read_local(move |view| {
+        let mut csv = String::from("code,status\r\n");
+        for code in &codes::list(view, &name, None, MAX_PER_PROMOTION as usize)? {
+            let status = match uses::of_code(view, &name, code)? {
+                Uses { used: 1.., .. } => "used",
+                Uses { held: 1.., .. } => "held",
+                Uses { .. } => "unused",
+            };
+            csv.extend([code.as_str(), ",", status, "\r\n"]);
         }
-    }
-    Ok(ReadResult { value: csv, index })
+        Ok(csv)
+    });
+    read.await
 }

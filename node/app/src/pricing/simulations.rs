@@ -1,16 +1,14 @@
 //! Simulates draft pricing rules on past orders.
 
-use std::sync::Arc;
-
 use shop::order::queries::{self, Filter};
+use shop::pagination::MAX_LIMIT;
 use shop::pricing::simulation::Simulated;
 use shopnode_api_types::Cursor;
 use shopnode_api_types::pricing::{SimulationInput, SimulationView};
 use shopnode_gateway::{Call, Problem, ReadResult};
 
-/// An open view delays new orders, so each prices only a few old ones.
-const ORDERS_IN_A_VIEW: usize = 50;
-const VIEWS: usize = 40;
+/// The most orders that one request prices.
+const MAX_ORDERS: usize = 2_000;
 
 /// Prices a bounded number of past orders with the current rules and with a draft, and returns the differences.
 ///
@@ -25,22 +23,20 @@ pub async fn run_simulation(
     let mut after = input.cursor.as_ref().map(Cursor::key).transpose()?;
     let ReadResult { value: today, index } = call.read_records(|view| Ok(call.app.rules.get(view)?)).await?;
     let active_version = call.app.health.active_version();
-    let draft = Arc::new(input.draft(&today, active_version)?);
-    let mut result = Simulated::default();
-    for _ in 0..VIEWS {
-        let today = Arc::clone(&today);
-        let draft = Arc::clone(&draft);
-        let step = call.app.read_local(move |view| {
-            let found = queries::list(view, filter, after, ORDERS_IN_A_VIEW)?;
+    let draft = input.draft(&today, active_version)?;
+    let read = call.app.read_local(move |view| {
+        let mut result = Simulated::default();
+        for _ in 0..MAX_ORDERS / MAX_LIMIT {
+            let found = queries::list(view, filter, after, MAX_LIMIT)?;
             for (_, order) in &found.items {
                 result.compare(view, order, [&today, &draft], now, active_version)?;
             }
-            Ok((result, found.next))
-        });
-        (result, after) = step.await?.value;
-        if after.is_none() {
-            break;
+            after = found.next;
+            if after.is_none() {
+                break;
+            }
         }
-    }
-    Ok(ReadResult { value: SimulationView { result, next_cursor: after.as_ref().map(Cursor::at) }, index })
+        Ok(SimulationView { result, next_cursor: after.as_ref().map(Cursor::at) })
+    });
+    Ok(ReadResult { value: read.await?.value, index })
 }

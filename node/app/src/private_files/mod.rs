@@ -12,8 +12,7 @@ use shopnode_api_types::{Cursor, Page, PageQuery};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult};
 use storage::{Read, Span};
 
-/// A view that stays open holds memory, so SKUs are searched in steps.
-const SKUS_PER_READ: usize = 1_000;
+/// Reading all orders takes seconds, in which a rush of new ones could expire a single view.
 const ORDERS_PER_READ: usize = 500;
 /// A shop with more orders than this many steps read is assumed to have a buyer of the file.
 const MAX_ORDER_READS: usize = 200;
@@ -109,26 +108,22 @@ async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Proble
 
 /// Returns the variants that have each of these files, in the order of the keys. Each list ends at one more than [`MAX_LIMIT`].
 pub(crate) async fn variants_of_each(app: &App, keys: &[Slug]) -> Result<Vec<Vec<FileVariant>>, Problem> {
-    let mut variants = vec![Vec::new(); keys.len()];
-    let mut after = None;
-    loop {
-        let read = app.read_local(move |view| {
-            let skus = view.scan::<Skus>(after.as_ref().map_or_else(Span::all, Span::after));
-            Ok(skus.take(SKUS_PER_READ).collect::<Result<Vec<_>, _>>()?)
-        });
-        let skus = read.await?.value;
-        after = skus.get(SKUS_PER_READ - 1).map(|(sku, _)| sku.clone());
-        for (key, variants) in keys.iter().zip(&mut variants) {
-            let found = skus.iter().filter(|(_, record)| record.details.downloads.contains(key));
-            variants.extend(found.map(|(sku, record)| FileVariant {
-                product_id: record.product,
-                title: record.title.clone(),
-                sku: sku.clone(),
-            }));
-            variants.truncate(MAX_LIMIT + 1);
+    let keys = keys.to_vec();
+    let read = app.read_local(move |view| {
+        let mut lists = vec![Vec::<FileVariant>::new(); keys.len()];
+        for entry in view.scan::<Skus>(Span::all()) {
+            let (sku, record) = entry?;
+            for (key, variants) in keys.iter().zip(&mut lists) {
+                if variants.len() <= MAX_LIMIT && record.details.downloads.contains(key) {
+                    let title = record.title.clone();
+                    variants.push(FileVariant { product_id: record.product, title, sku: sku.clone() });
+                }
+            }
+            if lists.iter().all(|variants| variants.len() > MAX_LIMIT) {
+                break;
+            }
         }
-        if after.is_none() || variants.iter().all(|variants| variants.len() > MAX_LIMIT) {
-            return Ok(variants);
-        }
-    }
+        Ok(lists)
+    });
+    Ok(read.await?.value)
 }

@@ -19,9 +19,8 @@ pub use self::report::report;
 use crate::catalog::deleted_images::submit;
 use crate::telemetry::nodes::members;
 
-/// A view that stays open holds memory.
-const BATCHES_PER_READ: usize = 100;
-const READS_PER_UPDATE: usize = 100;
+/// The next update reads the rest.
+const BATCHES_PER_UPDATE: usize = 10_000;
 
 /// Commits the days of which this node has counted more than the state has.
 ///
@@ -82,13 +81,11 @@ fn count(app: &App) -> Result<Vec<Hit>, Problem> {
             shared.push(hit);
         }
     }
-    for _ in 0..READS_PER_UPDATE {
-        if counters.seq >= last || !counters.has_carts() {
-            counters.seq = last;
-            break;
-        }
-        counters.seq = app.read_now(|view| Ok(count_orders(view, &mut counters, last, &zone)?))?.value;
-    }
+    counters.seq = if counters.seq < last && counters.has_carts() {
+        app.read_now(|view| Ok(count_orders(view, &mut counters, last, &zone)?))?.value
+    } else {
+        last
+    };
     Ok(shared)
 }
 
@@ -96,7 +93,7 @@ fn count(app: &App) -> Result<Vec<Hit>, Problem> {
 fn count_orders(view: &View<'_>, counters: &mut Counters, last: u64, zone: &TimeZone) -> Result<u64, Fault> {
     for (count, entry) in batches_after(view, counters.seq)?.enumerate() {
         let (first, batch) = entry?;
-        if count == BATCHES_PER_READ || first > last {
+        if count == BATCHES_PER_UPDATE || first > last {
             return Ok(last.min(first - 1));
         }
         for event in &batch.events {

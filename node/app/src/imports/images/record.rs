@@ -9,10 +9,7 @@ use shop::ids::ProductId;
 use shop::storefront::{self, Pages, PutPage};
 use shopnode_api_types::catalog::{Copies, HasImages};
 use shopnode_gateway::{App, Problem};
-use storage::{Fault, Read, Span, Table, View};
-
-/// The records that one read lists.
-const KEYS_PER_READ: usize = 1_000;
+use storage::{Fault, Read, Span, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Key {
@@ -30,39 +27,16 @@ pub enum Record {
 
 /// Returns the keys of all records, in a stable order.
 pub async fn keys(app: &App) -> Result<Vec<Key>, Problem> {
-    let mut keys = list::<ProductsBySlug>(app, |_, id| Key::Product(id)).await?;
-    keys.extend(list::<Categories>(app, |slug, _| Key::Category(slug)).await?);
-    keys.extend(list::<Pages>(app, |slug, _| Key::Page(slug)).await?);
-    keys.sort_unstable();
-    Ok(keys)
-}
-
-async fn list<T: Table<Key = Slug> + 'static>(
-    app: &App,
-    key: fn(Slug, T::Value) -> Key,
-) -> Result<Vec<Key>, Problem> {
-    let mut keys = Vec::new();
-    let mut after = None::<Slug>;
-    loop {
-        let read = app.read_local(move |view| {
-            let mut found = Vec::new();
-            let mut last = None;
-            for record in
-                view.scan::<T>(after.map_or_else(Span::all, |after| Span::after(&after))).take(KEYS_PER_READ)
-            {
-                let (slug, value) = record?;
-                last = Some(slug.clone());
-                found.push(key(slug, value));
-            }
-            Ok((found, last))
-        });
-        let (found, last) = read.await?.value;
-        if last.is_none() {
-            return Ok(keys);
-        }
-        keys.extend(found);
-        after = last;
-    }
+    let read = app.read_local(|view| {
+        let products = view.scan::<ProductsBySlug>(Span::all()).map(|it| it.map(|(_, id)| Key::Product(id)));
+        let categories =
+            view.scan::<Categories>(Span::all()).map(|it| it.map(|(slug, _)| Key::Category(slug)));
+        let pages = view.scan::<Pages>(Span::all()).map(|it| it.map(|(slug, _)| Key::Page(slug)));
+        let mut keys = products.chain(categories).chain(pages).collect::<Result<Vec<Key>, Fault>>()?;
+        keys.sort_unstable();
+        Ok(keys)
+    });
+    Ok(read.await?.value)
 }
 
 impl Key {
