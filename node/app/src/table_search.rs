@@ -4,7 +4,7 @@ use shop::Code;
 use shopnode_gateway::{Call, Problem};
 use storage::{Fault, Read, Span, Table, View};
 
-/// A view that stays open holds memory.
+/// Reading a large table takes seconds, in which a rush of orders could expire a single view.
 const RECORDS_PER_VIEW: usize = 500;
 const MAX_RECORDS: usize = 5_000_000;
 

@@ -22,7 +22,7 @@ use crate::media::StoredMedia;
 const EVERY: Duration = Duration::from_secs(10);
 /// How many times as long as a search the pause after it is.
 const PAUSE_FACTOR: u32 = 25;
-/// A view that stays open holds memory, so records are read in steps.
+/// The search rests after this many records, to leave the CPU to buyers.
 const RECORDS_PER_READ: usize = 100;
 
 /// Blobs, by the product or page that shows them.

@@ -16,7 +16,7 @@ use storage::{BlobHash, Direction, KeyRange, Read, ReadBytes, Span, TableId, Vie
 use super::deleted_images::{catch_up, submit};
 
 const EVERY: Duration = Duration::from_secs(60 * 60);
-/// A view that stays open holds memory, so records are read in steps.
+/// The search rests after this much, to leave the CPU to buyers. One view would not last through the whole state.
 const RECORDS_PER_READ: usize = 1_000;
 const BYTES_PER_READ: usize = 256 << 10;
 /// Further uploads wait for the next search.

@@ -8,7 +8,7 @@ use shop::{Actor, Code, Timestamp, cluster, tables};
 use shopnode_gateway::{App, Call, Problem};
 use storage::{Fault, View};
 
-/// A view that stays open holds memory.
+/// Reading a large import takes seconds, in which a rush of orders could expire a single view.
 const RECORDS_PER_VIEW: u32 = 200;
 
 /// Returns since when new keys and clients need `stock:write`. Older ones keep what they could do.

@@ -15,7 +15,7 @@ use super::{blocking, uncommitted, update};
 use crate::reports::days;
 use crate::telemetry::nodes::enrolled;
 
-/// A view that stays open holds memory.
+/// The sums are cut back to their limit after this many days, which bounds their memory.
 const DAYS_PER_READ: usize = 50;
 
 /// Returns the traffic of a period.

@@ -103,7 +103,7 @@ impl Call {
         self.policy
     }
 
-    /// Returns what the caller may see of the catalogue. Do not call it inside a query: it may open a view.
+    /// Returns what the caller may see of the catalogue.
     ///
     /// # Errors
     /// When the state cannot be read.

@@ -119,7 +119,7 @@ impl Wishes {
 }
 
 impl Call {
-    /// Returns the texts in which to address whoever sent the request. Do not call it inside a view.
+    /// Returns the texts in which to address whoever sent the request.
     pub fn texts(&self) -> Arc<Texts> {
         Wishes::of(&self.path, &self.headers).texts(&self.app)
     }
