@@ -5,6 +5,7 @@ use reqwest::Url;
 use serde_json::Value;
 use shop::Timestamp;
 use shop::payment::{Dispute, DisputeStatus};
+use tracing::warn;
 
 use super::client::{FORBIDDEN, PayPal, not_done, path_id};
 use super::objects::{capture_of, code, link, list, malformed, payment, read_money, refunds, seconds, text};
@@ -55,9 +56,13 @@ impl PayPal {
             let query = next.as_ref().and_then(Url::query).unwrap_or_default();
             match query.split('&').find(|pair| pair.starts_with("next_page_token=")) {
                 Some(pair) => cursor = format!("&{pair}"),
-                None => break,
+                None => return Ok(found),
             }
         }
+        warn!(
+            read = found.len(),
+            "PayPal's list of disputes is too long to sweep: only webhooks report the rest"
+        );
         Ok(found)
     }
 

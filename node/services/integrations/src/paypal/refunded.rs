@@ -51,12 +51,15 @@ impl PayPal {
             let events = list(&page["events"]).iter();
             hints.extend(events.filter_map(|event| attempt_of(&event["resource"])).map(Hint::Attempt));
             // The token must never be sent to a host that a response names.
-            let Some(next) = link(&page, "next").and_then(|url| Url::parse(url).ok()) else { break };
+            let Some(next) = link(&page, "next").and_then(|url| Url::parse(url).ok()) else {
+                return Ok(hints);
+            };
             // The document does not say whether the link repeats the filter.
             let is_missing =
                 |pair: &&str| !next.query_pairs().any(|(name, _)| pair.starts_with(&format!("{name}=")));
             query = Vec::from_iter(filter.split('&').filter(is_missing).chain(next.query())).join("&");
         }
+        warn_of_unread("events", &hints);
         Ok(hints)
     }
 
@@ -78,13 +81,23 @@ impl PayPal {
             if number < page["total_pages"].as_u64().unwrap_or(0) {
                 number += 1;
             } else if until < now {
-                (since, number) = (until, 1);
+                since = until;
+                number = 1;
             } else {
-                break;
+                return Ok(hints);
             }
         }
+        warn_of_unread("transactions", &hints);
         Ok(hints)
     }
+}
+
+fn warn_of_unread(source: &str, hints: &[Hint]) {
+    warn!(
+        source,
+        read = hints.len(),
+        "PayPal's list of refunds is too long to sweep: only webhooks report the rest"
+    );
 }
 
 fn time(at: Timestamp) -> String {
