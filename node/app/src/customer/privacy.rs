@@ -4,6 +4,7 @@ use shop::calendar::Date;
 use shop::cart::{self, CheckoutState, ItemInputs};
 use shop::ids::{CartId, CustomerId, OrderId};
 use shop::order::{self, EraseOrders, Order, Status, drafts};
+use shop::pagination::each;
 use shop::payment::gift_card_details;
 use shop::subscriber::{EmailKey, EraseSubscriber};
 use shop::tables::rules::OfAddress;
@@ -47,9 +48,11 @@ impl Records {
         let email = normalize_email(request.email.reveal());
         let email = email.map_err(|error| Problem::at(Code::InvalidValue, "/email", error.to_string()))?;
         let filter = Filter { email: Some(email.clone()), ..Filter::default() };
-        let customers =
-            call.read(move |view| Ok(user::customers(view, &filter, None, BATCH_SIZE.into())?)).await?;
-        let customers = Vec::from_iter(customers.value.items.into_iter().map(|(id, _)| id));
+        let customers = call.read(move |view| {
+            let all = each(|after, limit| user::customers(view, &filter, after, limit));
+            Ok(all.map(|found| found.map(|(id, _)| id)).collect::<Result<Vec<CustomerId>, Fault>>()?)
+        });
+        let customers = customers.await?.value;
         // The state's index lacks the orders that API clients have placed for guests.
         let guest = email.clone();
         let ids = customers.clone();

@@ -7,6 +7,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
+use shop::pagination::MAX_LIMIT;
 use shop::user::account_mails;
 use shopnode_base::terms::{READ_TIMEOUT, STORE};
 use shopnode_cluster::services::Core;
@@ -165,6 +166,18 @@ async fn an_erasure_waits_for_a_read_model_that_is_behind_but_not_for_its_own_co
     let (erased, ()) = tokio::join!(shop.send(ERASE, json!({"email": GRACE})), catch_up);
     assert_eq!(erased.expect(200)["guest_orders"], 1);
     assert_eq!(stored_copies(&shop), BTreeSet::new());
+}
+
+#[tokio::test]
+async fn an_erasure_reaches_more_than_a_page_of_customers_with_one_address() {
+    let shop = Shop::open(harness(), "EUR", &[(1000, 1)]).await;
+    let customer = json!({"email": GRACE}).to_string();
+    for _ in 0..=MAX_LIMIT {
+        let client = format!("authorization: Bearer {}", shop.harness.client("customers:write").1);
+        shop.harness.call("POST /store/v1/customers", &[&client], &customer).await.expect(201);
+    }
+    let erased = shop.send(ERASE, json!({"email": GRACE})).await.expect(200);
+    assert_eq!(erased["customers"], MAX_LIMIT + 1);
 }
 
 #[tokio::test]
