@@ -1,8 +1,10 @@
-//! Checks and rebuilds of the read model.
+//! Checks and rebuilds of the read model, and waiting for it.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use shopnode_base::terms::READ_TIMEOUT;
 
 use crate::Harness;
 
@@ -29,4 +31,22 @@ async fn a_reader_checks_and_only_a_writer_rebuilds() {
         }
     };
     tokio::time::timeout(Duration::from_secs(60), rebuilt).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_export_waits_longer_than_a_report_for_a_read_model_that_is_behind() {
+    let harness = Harness::new();
+    let limit = &harness.core.read_model_limit;
+    limit.store(harness.core.applied_now(), Ordering::Relaxed);
+    let customer = json!({"email": "ada@example.com"}).to_string();
+    harness.admin("POST /store/v1/customers", &[], &customer).await.expect(201);
+    let catch_up = async {
+        let late = harness.admin("GET /admin/v1/reports/stock", &[], "").await;
+        tokio::time::sleep(READ_TIMEOUT / 10).await;
+        limit.store(u64::MAX, Ordering::Relaxed);
+        late
+    };
+    let (export, report) = tokio::join!(harness.admin("GET /admin/v1/exports/customers", &[], ""), catch_up);
+    assert_eq!(report.status, 503, "{}", report.text);
+    assert!(export.text.contains("ada@example.com"), "{}", export.text);
 }

@@ -22,13 +22,16 @@ impl Call {
 
     /// Opens a snapshot of the read model. Unless the consistency is local, it has every change that was acknowledged before.
     ///
+    /// A download waits for that as long as [`Call::await_read_model`], because no other node can send it instead.
+    ///
     /// # Errors
     /// As [`Call::read`]. `read_model_unavailable` during a rebuild.
     pub async fn snapshot(&self, lane: Lane) -> Result<Snapshot, Problem> {
         let model = &self.app.read_model;
         let index = self.wanted_index().await?;
         if lane != Lane::Catalog || model.status().catalog_index < Some(index) {
-            model.reach(index, self.read_deadline()).await?;
+            let deadline = if self.policy.is_download { self.long_deadline() } else { self.read_deadline() };
+            model.reach(index, deadline).await?;
         }
         Ok(model.snapshot(lane, self.read_deadline()).await?)
     }
@@ -41,9 +44,12 @@ impl Call {
     /// As [`Call::snapshot`].
     pub async fn await_read_model(&self) -> Result<(), Problem> {
         let index = self.wanted_index().await?;
+        Ok(self.app.read_model.reach(index, self.long_deadline()).await?)
+    }
+
+    fn long_deadline(&self) -> Instant {
         let now = Instant::now();
-        let deadline = now + self.deadline.saturating_duration_since(now) * 2 / 3;
-        Ok(self.app.read_model.reach(index, deadline).await?)
+        now + self.deadline.saturating_duration_since(now) * 2 / 3
     }
 
     async fn wanted_index(&self) -> Result<u64, Problem> {
