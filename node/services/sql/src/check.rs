@@ -14,7 +14,7 @@ use crate::record::{self, Record, Statements};
 use crate::reports::daily;
 use crate::search::derived;
 use crate::tables::SOURCES;
-use crate::{Error, Lane, ReadModel, Replica, Snapshot, schema};
+use crate::{Error, Lane, ReadModel, Replica, Snapshot, lists, schema};
 
 /// The memory for the keys that change during a check.
 const WATCH_BYTES: usize = 16 << 20;
@@ -183,7 +183,9 @@ impl Comparison<'_> {
                 self.note(strays, format!("{}: {strays} rows belong to no record", table.name));
             }
         }
-        for (table, rows) in derived::differences(self.db)?.into_iter().filter(|(_, rows)| *rows > 0) {
+        let differences =
+            derived::differences(self.db)?.into_iter().chain(lists::derived::differences(self.db)?);
+        for (table, rows) in differences.filter(|(_, rows)| *rows > 0) {
             self.note(
                 rows,
                 format!("{table}: {rows} rows differ from the tables that they are derived from"),

@@ -95,7 +95,7 @@ impl Follower {
             }
             source.tables.iter().try_for_each(|table| writer.create_indexes(table))?;
         }
-        writer.finish(&Position { index, newest: index, digest: None })?;
+        writer.finish_for_search(&Position { index, newest: index, digest: None })?;
         self.shared.status.send_modify(|status| status.catalog_index = Some(index));
         tracing::info!("the catalogue can be searched again");
         Ok(())

@@ -11,7 +11,7 @@ use storage::Raw;
 use super::hashes;
 use super::position::Position;
 use crate::difference::Difference;
-use crate::lists::sale_counts;
+use crate::lists::{self, sale_counts};
 use crate::record::{Record, Statements};
 use crate::reports::{daily, stock_values};
 use crate::schema::{self, Row, Table};
@@ -48,6 +48,7 @@ type FullText = BTreeMap<(&'static str, i64), (Vec<Row>, Age)>;
 /// What a batch changes in the tables that depend on several records.
 struct Changes {
     search: derived::Changes,
+    lists: lists::derived::Changes,
     stock: stock_values::Changes,
     sales: sale_counts::Changes,
     sums: Option<daily::Changes>,
@@ -126,6 +127,17 @@ impl Writer {
     /// Completes and closes a new database.
     pub fn finish(self, position: &Position) -> Result<(), Error> {
         self.db.execute_batch(&EXTRA.concat())?;
+        lists::derived::fill(&self.db)?;
+        self.complete(position)
+    }
+
+    /// As [`Writer::finish`], after [`Writer::load_for_search`].
+    pub fn finish_for_search(self, position: &Position) -> Result<(), Error> {
+        self.db.execute_batch(&EXTRA.concat())?;
+        self.complete(position)
+    }
+
+    fn complete(self, position: &Position) -> Result<(), Error> {
         derived::fill(&self.db)?;
         stock_values::fill(&self.db)?;
         sale_counts::fill(&self.db)?;
@@ -195,6 +207,7 @@ impl Writer {
             Age::New => None,
             Age::Stored => Some(Changes {
                 search: derived::Changes::default(),
+                lists: lists::derived::Changes::default(),
                 stock: stock_values::Changes::default(),
                 sales: sale_counts::Changes::default(),
                 sums: daily::Changes::new(&self.db)?,
@@ -210,8 +223,11 @@ impl Writer {
             }
         }
         self.write_full_text(full_text, &mut changes)?;
-        let Some(Changes { search, stock, sales, sums }) = changes else { return Ok(Written::default()) };
+        let Some(Changes { search, lists, stock, sales, sums }) = changes else {
+            return Ok(Written::default());
+        };
         let written = search.apply(&self.db)?;
+        lists.apply(&self.db)?;
         stock.apply(&self.db)?;
         sales.apply(&self.db)?;
         if let Some(mut sums) = sums {
@@ -267,6 +283,7 @@ impl Writer {
             }
             if let Some(changes) = changes {
                 changes.search.note(table, &stored, &rows);
+                changes.lists.note(table, &difference);
                 changes.stock.note(table, &difference);
                 changes.sales.note(table, &stored, &rows);
                 changes.sums.iter_mut().try_for_each(|sums| sums.note(table, &stored, &rows))?;

@@ -5,10 +5,12 @@
 
 mod buyers;
 mod customers;
+pub(crate) mod derived;
 pub(crate) mod held;
 mod orders;
 mod plan;
 mod products;
+pub(crate) mod row_counts;
 pub(crate) mod sale_counts;
 pub(crate) mod sales;
 mod search;

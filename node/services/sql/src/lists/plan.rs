@@ -10,6 +10,7 @@ use rusqlite::{CachedStatement, Connection};
 use shop::Timestamp;
 use shopnode_api_types::{CountedPage, Cursor, Limit, MAX_COUNT};
 
+use super::row_counts;
 use crate::Error;
 use crate::schema::Cell;
 
@@ -266,9 +267,7 @@ impl List {
     /// Returns the number of matches, and whether there are more.
     fn count(&self, db: &Connection, plan: &Plan) -> Result<(u64, bool), Error> {
         if self.filters.is_empty() {
-            // SQLite counts a whole table by its pages.
-            let select = format!("SELECT count(*) FROM {}", self.table);
-            return Ok((db.prepare_cached(&select)?.query_one([], |row| row.get(0))?, false));
+            return Ok((row_counts::of(db, self.table)?, false));
         }
         let from = if plan.tests.is_empty() { plan.rows.clone() } else { plan.tables() };
         let count = self.count_up_to(db, &from, &plan.tests, MAX_COUNT + 1)?;

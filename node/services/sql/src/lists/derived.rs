@@ -1,0 +1,35 @@
+//! Tables of the lists that depend on several records. They are functions of other tables, and change in their transaction.
+
+use rusqlite::Connection;
+
+use super::row_counts;
+use crate::difference::Difference;
+use crate::schema::Table;
+
+/// Fills the tables of a new database.
+pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
+    row_counts::fill(db)
+}
+
+/// Returns the number of wrong, missing and extra rows of each table.
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<Vec<(&'static str, u64)>> {
+    Ok(vec![("admin_row_counts", row_counts::differences(db)?)])
+}
+
+/// What a batch of records changes in the tables.
+#[derive(Default)]
+pub(crate) struct Changes {
+    counts: row_counts::Changes,
+}
+
+impl Changes {
+    /// Notes how the batch changes the rows of one record in one table.
+    pub fn note(&mut self, table: &Table, difference: &Difference<'_>) {
+        self.counts.note(table, difference);
+    }
+
+    /// Updates the tables, once all other rows of the batch are written.
+    pub fn apply(self, db: &Connection) -> rusqlite::Result<()> {
+        self.counts.apply(db)
+    }
+}
