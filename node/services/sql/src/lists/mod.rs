@@ -7,6 +7,7 @@ mod buyers;
 mod customers;
 pub(crate) mod derived;
 pub(crate) mod held;
+pub(crate) mod low_stock;
 mod orders;
 mod plan;
 mod products;

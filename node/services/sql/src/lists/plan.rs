@@ -54,7 +54,7 @@ pub(super) struct Filter {
 pub(super) struct Source {
     /// A subquery.
     pub rows: String,
-    /// Adds the columns, if the subquery has only `at`.
+    /// Adds the columns, if the subquery only identifies the rows.
     pub join: &'static str,
     pub cost: u64,
     /// Whether the index is in the order of the list.

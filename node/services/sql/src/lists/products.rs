@@ -18,6 +18,7 @@ const BY_VENDOR: &str = "products_1";
 const BY_TITLE: &str = "products_2";
 const BY_UPDATE: &str = "products_3";
 const JOIN: &str = "CROSS JOIN products NOT INDEXED ON products.rowid = at";
+const JOIN_BY_ID: &str = "CROSS JOIN (SELECT rowid AS at, * FROM products) USING (id)";
 
 const WORDS: Index = Index {
     words: "admin_product_words",
@@ -25,17 +26,6 @@ const WORDS: Index = Index {
     join: JOIN,
     identify: |db, word| rowids(db, "SELECT rowid FROM products WHERE id = lower(?)", word),
 };
-
-/// Whether a product has a variant that is low at a location, and the products that do.
-const IS_LOW: &str = "(SELECT 1 FROM variants AS v CROSS JOIN stock AS s ON s.sku = v.sku
-    WHERE v.product_id = (SELECT id FROM products WHERE rowid = at) AND v.tracks_stock AND s.available <= s.low_at)";
-const LOW: &str = "(SELECT DISTINCT p.rowid AS at FROM stock AS s INDEXED BY stock_0 CROSS JOIN variants AS v ON v.sku = s.sku
-    CROSS JOIN products AS p ON p.id = v.product_id WHERE v.tracks_stock AND s.available <= s.low_at)";
-
-/// Whether a product is sold out, and the products that are.
-const IS_SOLD_OUT: &str = "(SELECT 1 FROM admin_sold_out WHERE product_id = id)";
-const SOLD_OUT: &str =
-    "(SELECT p.rowid AS at FROM admin_sold_out CROSS JOIN products AS p ON p.id = product_id)";
 
 /// Returns a page of products.
 pub fn products(db: &Connection, query: &ProductsQuery) -> Result<CountedPage<ProductId>, Error> {
@@ -65,7 +55,6 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
     };
     let by_id = index == BY_ID;
     let mut list = List { table: "products", keys, is_descending: sort.is_descending(), ..List::default() };
-    let joined = |rows| Some(Source { rows, join: JOIN, cost: SCATTERED, is_sorted: false });
 
     if let Some(vendor) = &query.vendor {
         let test = format!("vendor = {} COLLATE NOCASE", list.bind(vendor.trim()));
@@ -82,32 +71,17 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
         list.filter_by(BY_ID, all_of(&period), JOINED, by_id);
     }
     if let Some(category) = &query.category {
-        let slug = list.bind(category);
-        let rows = format!(
-            "(SELECT p.rowid AS at FROM product_categories CROSS JOIN products AS p ON p.id = product_id
-             WHERE product_categories.category = {slug})"
-        );
-        let test =
-            format!("(SELECT 1 FROM product_categories AS c WHERE product_id = id AND c.category = {slug})");
-        list.filter(test, joined(rows));
+        let condition = format!("product_categories.category = {}", list.bind(category));
+        filter_by_table(&mut list, "product_categories", &condition, true);
     }
     if let Some(tag) = &query.tag {
-        let tag = list.bind(fold(tag.trim()));
-        let rows = format!(
-            "(SELECT p.rowid AS at FROM admin_product_tags CROSS JOIN products AS p ON p.id = product_id WHERE tag = {tag})"
-        );
-        let test = format!("(SELECT 1 FROM admin_product_tags WHERE product_id = id AND tag = {tag})");
-        list.filter(test, joined(rows));
+        let condition = format!("tag = {}", list.bind(fold(tag.trim())));
+        filter_by_table(&mut list, "admin_product_tags", &condition, true);
     }
-    match query.out_of_stock {
-        Some(true) => list.filter(IS_SOLD_OUT.to_owned(), joined(SOLD_OUT.to_owned())),
-        Some(false) => list.filter(format!("{IS_SOLD_OUT} IS NULL"), None),
-        None => {}
-    }
-    match query.low_stock {
-        Some(true) => list.filter(IS_LOW.to_owned(), joined(LOW.to_owned())),
-        Some(false) => list.filter(format!("{IS_LOW} IS NULL"), None),
-        None => {}
+    for (table, is_listed) in [("admin_sold_out", query.out_of_stock), ("admin_low_stock", query.low_stock)] {
+        if let Some(is_listed) = is_listed {
+            filter_by_table(&mut list, table, "1", is_listed);
+        }
     }
     if let Some(text) = text_of(query.q.as_ref())? {
         WORDS.search(db, &mut list, text, false)?;
@@ -115,4 +89,16 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
     list.sorted = indexed("products", index, &all_of(period.iter().filter(|_| by_id)));
     list.filter_by_update(BY_UPDATE, query.updated_from, query.updated_before);
     Ok(list)
+}
+
+/// Adds the filter for the products that have a row with this condition in another table, or that have none. An index of that
+/// table has those rows in the order of `product_id`.
+fn filter_by_table(list: &mut List, table: &str, condition: &str, has_row: bool) {
+    let test = format!("(SELECT 1 FROM {table} WHERE product_id = id AND {condition})");
+    if !has_row {
+        return list.filter(format!("{test} IS NULL"), None);
+    }
+    let rows = format!("(SELECT product_id AS id FROM {table} WHERE {condition})");
+    let is_sorted = list.keys == ["id"];
+    list.filter(test, Some(Source { rows, join: JOIN_BY_ID, cost: SCATTERED, is_sorted }));
 }

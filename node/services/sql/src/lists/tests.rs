@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 use shop::catalog::fixtures::tea;
 use shop::catalog::{self, Backorder, CreateProduct};
 use shop::ids::{OrderId, PaymentId, RefundId};
-use shop::order::testing::{lines, refund_report};
+use shop::inventory::SetStock;
+use shop::order::testing::{lines, refund_report, sku};
 use shop::order::{EraseOrders, FulfilOrder, Order, Orders, Tracking};
 use shop::payment::{RefundStatus, RequestRefund, Source};
 use shop::user::fixtures::personal;
@@ -326,8 +327,10 @@ async fn lists_read_the_indexes_that_were_made_for_them() {
                 "COVERING INDEX orders_6 (total>?)",
                 false,
             ),
-            (of_products(json!({"low_stock": true})), "INDEX stock_0", true),
-            (of_products(json!({"out_of_stock": true})), "SCAN admin_sold_out", true),
+            (of_products(json!({"low_stock": true})), "SCAN admin_low_stock", false),
+            (of_products(json!({"out_of_stock": true})), "SCAN admin_sold_out", false),
+            (of_products(json!({"tag": "green"})), "admin_product_tags_0 (tag=?)", false),
+            (of_products(json!({"category": "tea"})), "product_categories_0 (category=?)", false),
             (of_customers(json!({"country": "DE"})), "customers_2 (country=?)", false),
             (of_customers(json!({"email": "a@example.com"})), "customers_0 (email=?)", true),
             (of_products(json!({"status": "draft"})), "products_0 (status=?)", false),
@@ -470,6 +473,40 @@ async fn customers_products_and_stock_are_searched_and_filtered() {
         Ok(())
     });
     checked.await.unwrap();
+}
+
+/// Changes the product that has a SKU.
+fn edit(bench: &mut Bench, name: &str, change: impl FnOnce(&mut catalog::Content)) {
+    let harness = &mut bench.desk.harness;
+    let id = catalog::sku(&harness.view(), &sku(name)).unwrap().unwrap().product;
+    let product = catalog::product(&harness.view(), id).unwrap().unwrap();
+    let mut content = product.content();
+    change(&mut content);
+    harness.ok(catalog::UpdateProduct { id, if_revision: product.revision, content });
+}
+
+#[tokio::test]
+async fn low_products_follow_orders_and_variants() {
+    async fn low(bench: &Bench) -> String {
+        let found = bench.read(|db| {
+            let db = &*db;
+            let ids = items!(products, each_product, db, json!({"low_stock": true, "sort": "created_at"}));
+            let mut slugs: Vec<String> =
+                ids.iter().map(|id| column(db, "SELECT slug FROM products WHERE id = ?", id)).collect();
+            slugs.sort();
+            Ok(slugs.join(" "))
+        });
+        found.await.unwrap()
+    }
+
+    let mut bench = Bench::new();
+    assert_eq!(low(&bench).await, "cup-1");
+    bench.desk.place(lines(&[("TEA-1", 10)]));
+    assert_eq!(low(&bench).await, "cup-1 tea-1");
+    edit(&mut bench, "CUP-1", |content| content.variants[0].details.tracks_stock = false);
+    assert_eq!(low(&bench).await, "tea-1");
+    bench.desk.harness.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 99, if_on_hand: None });
+    assert_eq!(low(&bench).await, "");
 }
 
 #[tokio::test]

@@ -59,6 +59,7 @@ pub(crate) const EXTRA: &[&str] = &[
     crate::search::derived::CREATE,
     crate::search::listings::CREATE,
     lists::VOCABULARIES,
+    crate::lists::low_stock::CREATE,
     crate::lists::row_counts::CREATE,
     crate::lists::sale_counts::CREATE,
     crate::lists::sold_out::CREATE,
