@@ -288,6 +288,7 @@ async fn a_check_finds_wrong_missing_and_stray_rows_but_not_changes() {
         "catalog_listings: 1 rows differ from the tables that they are derived from".to_owned(),
         "admin_sold_out: 1 rows differ from the tables that they are derived from".to_owned(),
         "stock_values: 2 rows differ from the tables that they are derived from".to_owned(),
+        "admin_stock_skus: 1 rows differ from the tables that they are derived from".to_owned(),
         "admin_row_counts: 1 rows differ from the tables that they are derived from".to_owned(),
     ];
     assert_eq!(check(&bench.model).await.examples, expected);

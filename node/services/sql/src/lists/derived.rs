@@ -2,13 +2,14 @@
 
 use rusqlite::Connection;
 
-use super::{low_stock, row_counts};
+use super::{low_stock, row_counts, stock_skus};
 use crate::difference::Difference;
 use crate::schema::Table;
 
 /// Fills the tables of a new database.
 pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     low_stock::fill(db)?;
+    stock_skus::fill(db)?;
     row_counts::fill(db)
 }
 
@@ -16,6 +17,7 @@ pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
 pub(crate) fn differences(db: &Connection) -> rusqlite::Result<Vec<(&'static str, u64)>> {
     Ok(vec![
         ("admin_low_stock", low_stock::differences(db)?),
+        ("admin_stock_skus", stock_skus::differences(db)?),
         ("admin_row_counts", row_counts::differences(db)?),
     ])
 }
@@ -24,6 +26,7 @@ pub(crate) fn differences(db: &Connection) -> rusqlite::Result<Vec<(&'static str
 #[derive(Default)]
 pub(crate) struct Changes {
     low: low_stock::Changes,
+    skus: stock_skus::Changes,
     counts: row_counts::Changes,
 }
 
@@ -31,12 +34,14 @@ impl Changes {
     /// Notes how the batch changes the rows of one record in one table.
     pub fn note(&mut self, table: &Table, difference: &Difference<'_>) {
         self.low.note(table, difference);
+        self.skus.note(table, difference);
         self.counts.note(table, difference);
     }
 
     /// Updates the tables, once all other rows of the batch are written.
     pub fn apply(self, db: &Connection) -> rusqlite::Result<()> {
         self.low.apply(db)?;
+        self.skus.apply(db)?;
         self.counts.apply(db)
     }
 }

@@ -17,6 +17,7 @@ pub(crate) mod sales;
 mod search;
 pub(crate) mod sold_out;
 mod stock;
+pub(crate) mod stock_skus;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tokens;

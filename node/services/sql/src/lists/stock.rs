@@ -1,4 +1,4 @@
-//! The list of stock, by SKU and location. Its rows are so small that most filters read them all.
+//! The list of stock, by SKU and location. Its rows are so small that it reads them in order, unless an index has few SKUs for a filter.
 
 use rusqlite::Connection;
 use shop::catalog::Sku;
@@ -10,12 +10,13 @@ use shopnode_api_types::inventory::StockQuery;
 
 use super::plan::{Keys, List};
 use super::search::text_of;
+use super::stock_skus::{MATCHING, UNUSED, trigrams};
 use super::{each_product, parse};
 use crate::Error;
 
-const IS_IN_USE: &str = "(stock.location_id NOT IN (SELECT id FROM locations WHERE is_closed) AND EXISTS (
-    SELECT 1 FROM variants AS v CROSS JOIN products AS p ON p.id = v.product_id
-    WHERE v.sku = stock.sku AND v.tracks_stock AND p.status != 'archived'))";
+const CLOSED: &str = "SELECT id FROM locations WHERE is_closed";
+/// The most SKUs that are looked up. More take longer than reading rows until the page is full. Tests reach it with few rows.
+const FEW_SKUS: u32 = if cfg!(test) { 4 } else { 5_000 };
 
 /// Returns a page of stock.
 pub fn stock(db: &Connection, query: &StockQuery) -> Result<CountedPage<(Sku, LocationId)>, Error> {
@@ -50,9 +51,14 @@ fn list(db: &Connection, query: &StockQuery) -> Result<List, Error> {
     if let Some(is_low) = query.low {
         list.filter(format!("available {} low_at", if is_low { "<=" } else { ">" }), None);
     }
-    for word in text_of(query.q.as_ref())?.unwrap_or_default().split_whitespace() {
-        let test = format!("instr(lower(sku), lower({})) > 0", list.bind(word));
+    let words = Vec::from_iter(text_of(query.q.as_ref())?.unwrap_or_default().split_whitespace());
+    for word in &words {
+        let test = format!("instr(lower(sku), lower({})) > 0", list.bind(*word));
         list.filter(test, None);
+    }
+    if let Some(trigrams) = trigrams(&words) {
+        let skus = format!("{MATCHING} {}", list.bind(trigrams));
+        narrow(db, &mut list, &skus)?;
     }
     if let Some(location) = query.location_id {
         let test = format!("location_id = {}", list.bind(location));
@@ -73,7 +79,20 @@ fn list(db: &Connection, query: &StockQuery) -> Result<List, Error> {
         );
     }
     if let Some(is_in_use) = query.in_use {
-        list.filter(format!("{}{IS_IN_USE}", if is_in_use { "" } else { "NOT " }), None);
+        let test = format!("location_id NOT IN ({CLOSED}) AND NOT EXISTS ({UNUSED} AND sku = stock.sku)");
+        list.filter(if is_in_use { test } else { format!("NOT ({test})") }, None);
+        if !is_in_use && !db.prepare_cached(CLOSED)?.exists([])? {
+            narrow(db, &mut list, UNUSED)?;
+        }
     }
     Ok(list)
+}
+
+/// Makes the list read only the SKUs that a statement selects, if they are few. No other SKU may pass the list's filters.
+fn narrow(db: &Connection, list: &mut List, skus: &str) -> Result<(), Error> {
+    let mut beyond = list.prepare(db, &format!("{skus} LIMIT 1 OFFSET {FEW_SKUS}"))?;
+    if beyond.raw_query().next()?.is_none() {
+        list.filter(format!("sku IN ({skus})"), None);
+    }
+    Ok(())
 }

@@ -9,15 +9,17 @@ use serde_json::{Value, json};
 use shop::catalog::fixtures::tea;
 use shop::catalog::{self, Backorder, CreateProduct};
 use shop::ids::{OrderId, PaymentId, RefundId};
-use shop::inventory::SetStock;
+use shop::inventory::{CreateLocation, Locations, SetStock, UpdateLocation};
 use shop::order::testing::{lines, refund_report, sku};
 use shop::order::{EraseOrders, FulfilOrder, Order, Orders, Tracking};
 use shop::payment::{RefundStatus, RequestRefund, Source};
 use shop::user::fixtures::personal;
 use shop::user::{Address, CreateCustomer};
+use shop::version::VERSIONS;
 use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::pricing::PromotionState;
 use shopnode_api_types::{Cursor, Limit};
+use storage::Read;
 
 use super::{
     SalesQuery, customers, each_customer, each_order, each_product, each_stock, orders, products, sales,
@@ -306,6 +308,7 @@ async fn lists_read_the_indexes_that_were_made_for_them() {
         let of_orders = |parameters| plans(orders(db, &query(&parameters)));
         let of_customers = |parameters| plans(customers(db, &query(&parameters)));
         let of_products = |parameters| plans(products(db, &query(&parameters)));
+        let of_stock = |parameters| plans(stock(db, &query(&parameters)));
         // The plans, a step that they must have, and whether they may sort.
         let cases = [
             (of_orders(json!({"payment_status": "disputed", "count": true})), STATE, true),
@@ -331,6 +334,8 @@ async fn lists_read_the_indexes_that_were_made_for_them() {
             (of_products(json!({"out_of_stock": true})), "SCAN admin_sold_out", false),
             (of_products(json!({"tag": "green"})), "admin_product_tags_0 (tag=?)", false),
             (of_products(json!({"category": "tea"})), "product_categories_0 (category=?)", false),
+            (of_stock(json!({"q": "big"})), "SEARCH stock USING PRIMARY KEY (sku=?)", false),
+            (of_stock(json!({"in_use": false})), "SEARCH stock USING PRIMARY KEY (sku=?)", false),
             (of_customers(json!({"country": "DE"})), "customers_2 (country=?)", false),
             (of_customers(json!({"email": "a@example.com"})), "customers_0 (email=?)", true),
             (of_products(json!({"status": "draft"})), "products_0 (status=?)", false),
@@ -500,6 +505,7 @@ async fn low_products_follow_orders_and_variants() {
     }
 
     let mut bench = Bench::new();
+    bench.desk.harness.active_version = VERSIONS.most;
     assert_eq!(low(&bench).await, "cup-1");
     bench.desk.place(lines(&[("TEA-1", 10)]));
     assert_eq!(low(&bench).await, "cup-1 tea-1");
@@ -507,6 +513,55 @@ async fn low_products_follow_orders_and_variants() {
     assert_eq!(low(&bench).await, "tea-1");
     bench.desk.harness.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 99, if_on_hand: None });
     assert_eq!(low(&bench).await, "");
+}
+
+async fn skus(bench: &Bench, parameters: Value) -> String {
+    let found = bench.read(move |db| Ok(items!(stock, each_stock, db, parameters))).await.unwrap();
+    Vec::from_iter(found.iter().map(|(sku, _)| sku.as_str())).join(" ")
+}
+
+#[tokio::test]
+async fn stock_is_found_by_any_part_of_few_or_many_skus() {
+    let mut bench = Bench::new();
+    bench.desk.harness.active_version = VERSIONS.most;
+    bench.catch_up().await;
+    for name in ["TEA-2", "TEA-3", "TEA-4", "TEA-5", "ABC-BCD"] {
+        bench.desk.sell(name, 100, 1, Backorder::Refuse);
+    }
+    bench.desk.rename("POT-1", "Ö-POT\"1");
+    for (q, expected) in [
+        ("tea", "TEA-1 TEA-2 TEA-3 TEA-4 TEA-5"),
+        ("ea-3", "TEA-3"),
+        ("4 Tea", "TEA-4"),
+        ("p", "CUP-1 POT-1 Ö-POT\"1"),
+        ("Ö-p t\"1", "Ö-POT\"1"),
+        ("ö-p", ""),
+        ("abcd", ""),
+        ("tea\0x", ""),
+        ("nothing", ""),
+    ] {
+        assert_eq!(skus(&bench, json!({"q": q})).await, expected, "{q}");
+    }
+}
+
+#[tokio::test]
+async fn stock_is_in_use_while_its_variant_and_its_location_are() {
+    let mut bench = Bench::new();
+    bench.desk.harness.active_version = VERSIONS.most;
+    let unused = || json!({"in_use": false});
+    assert_eq!(skus(&bench, unused()).await, "");
+    edit(&mut bench, "TEA-1", |content| content.status = catalog::Status::Archived);
+    edit(&mut bench, "POT-1", |content| content.variants[0].details.tracks_stock = false);
+    assert_eq!(skus(&bench, unused()).await, "POT-1 TEA-1");
+    edit(&mut bench, "TEA-1", |content| content.status = catalog::Status::Draft);
+    assert_eq!(skus(&bench, json!({"in_use": true})).await, "CUP-1 TEA-1");
+
+    let harness = &mut bench.desk.harness;
+    harness.ok(CreateLocation { name: "Attic".into() });
+    let id = harness.view().get::<Locations>(&()).unwrap().unwrap().locations[1].id;
+    harness.ok(SetStock { sku: sku("CUP-1"), location: Some(id), on_hand: 1, if_on_hand: None });
+    harness.ok(UpdateLocation { id, if_revision: 0, name: "Attic".into(), address: None, is_closed: true });
+    assert_eq!(skus(&bench, unused()).await, "CUP-1 POT-1");
 }
 
 #[tokio::test]

@@ -63,6 +63,7 @@ pub(crate) const EXTRA: &[&str] = &[
     crate::lists::row_counts::CREATE,
     crate::lists::sale_counts::CREATE,
     crate::lists::sold_out::CREATE,
+    crate::lists::stock_skus::CREATE,
     crate::reports::daily::CREATE,
     crate::reports::stock_values::CREATE,
 ];
