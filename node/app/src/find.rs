@@ -45,14 +45,10 @@ pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, 
     let scopes = call.principal.scopes();
     let limit = query.limit.unwrap_or_default();
     let words = text.clone();
-    let indexed = match call.query(Lane::Quick, move |db| indexed(db, scopes, &words, limit)).await {
-        Ok(found) => Some(found.value),
-        Err(problem) if matches!(problem.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => None,
-        Err(problem) => return Err(problem),
-    };
+    let indexed = call.try_query(Lane::Quick, move |db| indexed(db, scopes, &words, limit)).await?;
     call.read(move |view| {
         let is_incomplete = indexed.is_none();
-        let indexed = indexed.unwrap_or_default();
+        let indexed = indexed.map(|found| found.value).unwrap_or_default();
         let mut found = exact(view, scopes, &text)?;
         found.extend(records(view, &indexed, &text)?);
         found.extend(scanned(view, scopes, &text, limit)?);

@@ -9,11 +9,12 @@ use shopnode_api_types::invoice::{InvoiceView, InvoicesQuery};
 use shopnode_api_types::settings::time_zone;
 use shopnode_api_types::{Cursor, Page, Sort};
 use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_sql::{Lane, lists};
 use storage::{Fault, Read, Span, View};
 
 use crate::names::{Nameable, Place, resolve};
 
-/// The most records that one page reads. With `kind`, a page can be short and still have a next one.
+/// The most records that one page of the state reads. With `kind`, a page can be short and still have a next one.
 const MAX_SCANNED: usize = 2_000;
 
 /// The documents that a query asks for.
@@ -75,6 +76,31 @@ impl Selection {
         self.take(view.scan(span), limit)
     }
 
+    /// As [`Selection::page`], for credit notes, which may be far apart. Returns `None` for other documents, and if the read
+    /// model cannot answer.
+    async fn indexed_page(
+        &self,
+        call: &Call,
+        sort: Sort,
+        after: Option<InvoiceId>,
+        limit: usize,
+    ) -> Result<Option<ReadResult<Page<InvoiceView>>>, Problem> {
+        if self.kind != Some(Kind::CreditNote) || self.order.is_some() || self.number.is_some() {
+            return Ok(None);
+        }
+        let ids = self.first..self.end.unwrap_or(InvoiceId([0xff; 16]));
+        let found = call.try_query(Lane::Quick, move |db| lists::credit_notes(db, ids, sort, after, limit));
+        let Some(ReadResult { value: found, index }) = found.await? else { return Ok(None) };
+        let page = call.read_after(index, move |view| {
+            let mut data = Vec::new();
+            for id in found.items {
+                data.extend(queries::invoice(view, id)?.map(|invoice| InvoiceView::of(id, &invoice)));
+            }
+            Ok(Page { data, next_cursor: found.next.as_ref().map(Cursor::at) })
+        });
+        Ok(Some(ReadResult { value: page.await?.value, index }))
+    }
+
     /// Returns the documents that an order or a number names, oldest first. `None`: the query has neither.
     fn named(&self, view: &View<'_>) -> Result<Option<Vec<(InvoiceId, Invoice)>>, Fault> {
         let Some(number) = &self.number else {
@@ -127,6 +153,9 @@ pub async fn list_invoices(
     let sort = query.sort.unwrap_or_default();
     let limit = query.limit.unwrap_or_default().get();
     let selection = Selection::of(call, query).await?;
+    if let Some(page) = selection.indexed_page(call, sort, after, limit).await? {
+        return Ok(page);
+    }
     call.read(move |view| {
         Ok(Page::of(selection.page(view, sort, after, limit)?, |(id, invoice)| InvoiceView::of(id, &invoice)))
     })

@@ -1,6 +1,7 @@
 //! Invoices at the API, in emails and on pages.
 
 use std::io::Cursor;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use shop::payment::{PaymentStatus, RefundStatus};
@@ -119,6 +120,30 @@ async fn staff_find_and_download_documents() {
         let page = shop.harness.admin(&format!("GET {path}"), &["accept: text/html"], "").await;
         assert!(page.status == 200 && page.text.contains("K000001"), "{}", page.text);
     }
+}
+
+#[tokio::test]
+async fn credit_notes_are_listed_with_and_without_the_read_model() {
+    let shop = open("payment").await;
+    let order = shop.placed(json!({})).await;
+    shop.act(&order, "mark-paid", json!({})).await;
+    assert_eq!(numbers(&shop, "kind=credit_note").await, json!([]));
+    for _ in 0..2 {
+        shop.act(&order, "invoices", json!({"replace": true})).await;
+    }
+    for (sort, expected) in [("created_at", ["K000001", "K000002"]), ("-created_at", ["K000002", "K000001"])]
+    {
+        let list = format!("/admin/v1/invoices?kind=credit_note&limit=1&sort={sort}");
+        let first = shop.get(&list).await;
+        let last = shop.get(&format!("{list}&cursor={}", first["next_cursor"].as_str().unwrap())).await;
+        assert_eq!(json!([first["data"][0]["number"], last["data"][0]["number"]]), json!(expected));
+        assert_eq!(last["next_cursor"], Value::Null);
+    }
+    assert_eq!(numbers(&shop, "kind=credit_note&date[lte]=2001-01-01").await, json!([]));
+
+    shop.harness.app.read_model.stop(Duration::ZERO);
+    shop.act(&order, "invoices", json!({"replace": true})).await;
+    assert_eq!(numbers(&shop, "kind=credit_note").await, json!(["K000003", "K000002", "K000001"]));
 }
 
 #[tokio::test]

@@ -71,6 +71,24 @@ impl Call {
         Reading::new(self.query_any(lane, Box::new(move |db| Ok(Box::new(query(db)?)))))
     }
 
+    /// As [`Call::query`], for a caller that can do without the read model. Returns `None` while it is behind or is rebuilt.
+    ///
+    /// # Errors
+    /// The other errors of [`Call::query`].
+    pub async fn try_query<T, Q>(&self, lane: Lane, query: Q) -> Result<Option<ReadResult<T>>, Problem>
+    where
+        T: Send + 'static,
+        Q: FnOnce(&mut Connection) -> Result<T, Error> + Send + 'static,
+    {
+        match self.query(lane, query).await {
+            Ok(found) => Ok(Some(found)),
+            Err(problem) if matches!(problem.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => {
+                Ok(None)
+            }
+            Err(problem) => Err(problem),
+        }
+    }
+
     fn query_any(&self, lane: Lane, query: AnyQuery) -> AnyReading<'_> {
         Box::pin(async move {
             let snapshot = self.snapshot(lane).await?;

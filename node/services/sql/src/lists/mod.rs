@@ -4,6 +4,7 @@
 //! All fail with `invalid_parameter` if the query makes no sense.
 
 mod buyers;
+mod credit_notes;
 mod customers;
 pub(crate) mod derived;
 pub(crate) mod held;
@@ -28,6 +29,7 @@ use rusqlite::types::Value;
 use shop::{Code, input};
 
 pub use self::buyers::{guest, guests, orders_for_recipient, orders_with_email, purchases};
+pub use self::credit_notes::credit_notes;
 pub use self::customers::{customers, each_customer};
 pub use self::held::held_orders;
 pub use self::orders::{each_order, orders};

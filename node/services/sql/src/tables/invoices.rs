@@ -49,7 +49,8 @@ table! {
         kind: Kind::Public(Scope::OrdersRead),
         owner: &["id"],
         key: &["id"],
-        indexes: &["(date)", "(order_id)"],
+        // `lists` refers to these by their position.
+        indexes: &["(date)", "(order_id)", "(id) WHERE kind = 'credit_note'"],
     }
     fn add_invoice(id: InvoiceId, invoice: &Invoice, sign: i64) {
         id TEXT = id,
