@@ -1,5 +1,7 @@
 //! The country's defaults, the checklist, and a change of the currency.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
 use crate::Harness;
@@ -219,6 +221,16 @@ async fn a_new_currency_lists_what_has_no_price_and_converts_it_once() {
     patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
     patch(&harness, "storefront", json!({"access": "open"})).await;
     assert_eq!(order(&harness, "CAD").await["total"], money(3_600 + 750 - 300, "CAD"));
+}
+
+#[tokio::test]
+async fn missing_prices_are_the_same_without_the_read_model() {
+    let harness = texan_shop().await;
+    let indexed = get(&harness, "prices/missing?currency=CAD").await;
+    assert_eq!((&indexed["product_count"], &indexed["priced_in"]), (&json!(1), &json!(["USD"])));
+    harness.app.read_model.stop(Duration::ZERO);
+    stock(&harness).await;
+    assert_eq!(get(&harness, "prices/missing?currency=CAD").await, indexed);
 }
 
 #[tokio::test]

@@ -1,7 +1,6 @@
 //! Finds what has no price in a currency, and adds the missing prices at an exchange rate.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::time::Instant;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -20,6 +19,8 @@ use shopnode_api_types::pricing::{
     has_currency, put_promotion, set_shipping, unpriced_methods,
 };
 use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_sql::Lane;
+use shopnode_sql::lists::{Unpriced, unpriced};
 use storage::{Read, Span};
 
 const MAX_COUNTED_PAGES: usize = 200;
@@ -74,7 +75,13 @@ pub async fn find_missing_prices(
 ) -> Result<ReadResult<MissingPricesView>, Problem> {
     let ReadResult { value: Rules { settings, shipping, promotions }, index } = rules(call).await?;
     let currency = currency.unwrap_or(settings.currency);
-    let mut others = BTreeMap::<Currency, u64>::new();
+    let indexed = call.try_query(Lane::Quick, move |db| unpriced(db, currency, MAX_LISTED_PRODUCTS)).await?;
+    let index = indexed.as_ref().map_or(index, |found| found.index.min(index));
+    let (found, count_capped) = match indexed {
+        Some(found) => (found.value, false),
+        None => scan_unpriced(call, currency).await?,
+    };
+    let mut others = found.priced_in;
     let mut lacks = |amounts: &[Money]| {
         let is_missing = !has_currency(amounts, currency);
         for money in amounts.iter().filter(|_| is_missing) {
@@ -96,36 +103,49 @@ pub async fn find_missing_prices(
         .filter(|it| [&it.amounts, &it.min_subtotals].into_iter().any(|all| !all.is_empty() && lacks(all)))
         .map(|it| UnpricedRule { name: it.name, title: it.title })
         .collect();
-    let mut product_count = 0;
-    let mut listed = Vec::new();
-    let mut after = None;
-    for _ in 0..MAX_COUNTED_PAGES {
-        let found = products(call, after).await?;
-        for (id, product) in found.items {
-            if product.variants.iter().any(|variant| lacks(&variant.prices)) {
-                product_count += 1;
-                listed.push(UnpricedProduct { id, title: product.title });
-            }
-        }
-        listed.truncate(MAX_LISTED_PRODUCTS);
-        after = found.next;
-        if after.is_none() {
-            break;
-        }
-    }
     let mut priced_in = Vec::from_iter(others.keys().copied());
     priced_in.sort_by_key(|currency| Reverse(others.get(currency).copied()));
     let value = MissingPricesView {
         currency,
-        product_count,
-        count_capped: after.is_some(),
-        products: listed,
+        product_count: found.count,
+        count_capped,
+        products: found.first,
         shipping_methods,
         payment_methods,
         promotions,
         priced_in,
     };
     Ok(ReadResult { value, index })
+}
+
+/// As [`unpriced`], from the state, because a conversion can leave the read model far behind. Also returns whether it has
+/// stopped before the last product.
+async fn scan_unpriced(call: &Call, currency: Currency) -> Result<(Unpriced, bool), Problem> {
+    let mut found = Unpriced::default();
+    let mut after = None;
+    for _ in 0..MAX_COUNTED_PAGES {
+        let page = products(call, after).await?;
+        for (id, product) in page.items {
+            let mut is_unpriced = false;
+            for variant in product.variants.iter().filter(|variant| !has_currency(&variant.prices, currency))
+            {
+                is_unpriced = true;
+                for price in &variant.prices {
+                    *found.priced_in.entry(price.currency).or_default() += 1;
+                }
+            }
+            if is_unpriced {
+                found.count += 1;
+                found.first.push(UnpricedProduct { id, title: product.title });
+            }
+        }
+        found.first.truncate(MAX_LISTED_PRODUCTS);
+        after = page.next;
+        if after.is_none() {
+            break;
+        }
+    }
+    Ok((found, after.is_some()))
 }
 
 /// Adds the missing prices, for up to half of the request's time. It is safe to repeat. What the shop refuses, such as a

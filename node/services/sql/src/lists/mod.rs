@@ -22,6 +22,7 @@ pub(crate) mod stock_skus;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tokens;
+pub(crate) mod unpriced;
 
 use std::str::FromStr;
 
@@ -36,6 +37,7 @@ pub use self::orders::{each_order, orders};
 pub use self::products::{each_product, products};
 pub use self::sales::{Sale, SalesQuery, sales};
 pub use self::stock::{each_stock, stock};
+pub use self::unpriced::{Unpriced, unpriced};
 use crate::Error;
 
 fn invalid(parameter: &str, cause: impl std::fmt::Display) -> Error {

@@ -11,6 +11,7 @@ use shop::user::Scope;
 use super::listings;
 use super::lists::{self, ADMIN_PRODUCT_WORDS};
 use crate::lists::sales::{SALES, add_sales};
+use crate::lists::unpriced::{CURRENCY_SETS, add_currency_sets};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 use crate::words::fold;
@@ -24,6 +25,7 @@ impl Projected for Products {
         &PRICES,
         &PRODUCT_CATEGORIES,
         &PRODUCT_TAGS,
+        &CURRENCY_SETS,
         &SALES,
         &listings::CATALOG_CARDS,
         &listings::CATALOG_CODES,
@@ -52,6 +54,7 @@ impl Projected for Products {
         for tag in product.tags.iter().map(|tag| fold(tag.trim())).collect::<BTreeSet<_>>() {
             add_product_tag(rows, id, tag);
         }
+        add_currency_sets(rows, id, product);
         add_sales(rows, id, product);
         listings::add_all(rows, id, product);
     }
