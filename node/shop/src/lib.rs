@@ -25,6 +25,7 @@ pub mod cluster;
 pub mod codes;
 pub mod command;
 pub mod ctx;
+pub mod derived;
 pub mod design;
 mod detail;
 pub mod email;

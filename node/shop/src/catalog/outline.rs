@@ -1,17 +1,15 @@
 //! How the categories are nested and ordered. No table is in that order, so a node derives it once for each change.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use storage::{Fault, Read, ReadBytes, Span, TableDigest, TableId, View};
+use storage::{Fault, Read, ReadBytes, Span, View};
 
 use super::membership::Tree;
 use super::{Categories, Category, Slug};
+use crate::derived::{Derived, DerivedCache};
 use crate::replay::is_stand_in;
-
-/// A view that was opened before a change still needs the outline before it.
-const KEPT_OUTLINES: usize = 2;
 
 #[derive(Debug)]
 pub struct Outline {
@@ -22,34 +20,21 @@ pub struct Outline {
     listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>>,
 }
 
-/// The outlines that were read last. Each use compares the digest of the categories, so it always fits the view.
+/// The outlines that were read last.
 #[derive(Debug, Default)]
-pub struct OutlineCache(Mutex<VecDeque<(TableDigest, Arc<Slot>)>>);
-
-/// It is locked while its outline is read, so only those who need the same one wait.
-type Slot = Mutex<Option<Arc<Outline>>>;
+pub struct OutlineCache(DerivedCache);
 
 impl OutlineCache {
     pub fn get(&self, view: &View<'_>) -> Result<Arc<Outline>, Fault> {
-        let slot = self.slot(view.digests().table(TableId::of::<Categories>().prefix));
-        let mut kept = slot.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(outline) = kept.as_ref() {
-            return Ok(Arc::clone(outline));
-        }
-        let outline = Arc::new(Outline::read(view)?);
-        *kept = Some(Arc::clone(&outline));
-        Ok(outline)
+        self.0.get(view)
     }
+}
 
-    fn slot(&self, digest: TableDigest) -> Arc<Slot> {
-        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, slot)) = slots.iter().find(|(known, _)| *known == digest) {
-            return Arc::clone(slot);
-        }
-        let slot = Arc::<Slot>::default();
-        slots.push_front((digest, Arc::clone(&slot)));
-        slots.truncate(KEPT_OUTLINES);
-        slot
+impl Derived for Outline {
+    type Source = Categories;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        Self::read(read)
     }
 }
 

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use axum::response::Response;
 use shop::catalog::OutlineCache;
 use shop::command::Dedupe;
+use shop::derived::DerivedCache;
 use shop::ids::RequestId;
 use shop::pricing::RulesCache;
 use shop::{Actor, Code, Command, Envelope, Reply};
@@ -180,6 +181,8 @@ pub struct Shared {
     /// The promotions, tax and shipping by which quotes are priced.
     pub rules: RulesCache,
     pub outline: OutlineCache,
+    /// What queries derive from other whole tables.
+    pub derived: DerivedCache,
     pub provider_cache: ProviderCache,
     pub themes: shopnode_theme::Themes,
 }
@@ -223,6 +226,7 @@ impl App {
             queue: Queue::default(),
             rules: RulesCache::default(),
             outline: OutlineCache::default(),
+            derived: DerivedCache::default(),
             provider_cache: ProviderCache::default(),
             themes: shopnode_theme::Themes::default(),
         }))
