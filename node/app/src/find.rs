@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use shop::catalog::{self, Product, Sku};
+use shop::derived::{Derived, DerivedCache};
 use shop::ids::{CustomerId, InvoiceId, OrderId, ProductId};
 use shop::order::{self, Order};
 use shop::pricing::promotion::{Promotion, Promotions, by_code};
@@ -18,7 +19,7 @@ use shopnode_api_types::user::{CustomerView, CustomersQuery};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::words::{fold, spell_out};
 use shopnode_sql::{Connection, Error, Lane, lists};
-use storage::{Fault, Read, Span, View};
+use storage::{Fault, Read, ReadBytes, Span, View};
 
 use crate::names::Nameable;
 
@@ -46,12 +47,13 @@ pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, 
     let limit = query.limit.unwrap_or_default();
     let words = text.clone();
     let indexed = call.try_query(Lane::Quick, move |db| indexed(db, scopes, &words, limit)).await?;
+    let app = call.app.clone();
     call.read(move |view| {
         let is_incomplete = indexed.is_none();
         let indexed = indexed.map(|found| found.value).unwrap_or_default();
         let mut found = exact(view, scopes, &text)?;
         found.extend(records(view, &indexed, &text)?);
-        found.extend(scanned(view, scopes, &text, limit)?);
+        found.extend(scanned(view, &app.derived, scopes, &text, limit)?);
         found.sort_by_key(|found| (found.kind, !found.is_exact));
 
         let mut data = Vec::<Match>::new();
@@ -126,34 +128,84 @@ fn records(view: &View<'_>, ids: &Indexed, text: &str) -> Result<Vec<Match>, Fau
         found.extend(user::customer(view, *id, None)?.map(|customer| of_customer(*id, &customer)));
     }
     for id in &ids.products {
-        found.extend(catalog::product(view, *id)?.map(|product| of_product(*id, product, text)));
+        found.extend(catalog::indexed_product(view, *id)?.map(|product| of_product(*id, &product, text)));
     }
     Ok(found)
 }
 
 /// Returns promotions and pages, which have no index of words. One more of each than the limit tells that there are more.
-fn scanned(view: &View<'_>, scopes: Scopes, text: &str, limit: Limit) -> Result<Vec<Match>, Fault> {
-    let forms = |text: &str| [fold(text), fold(spell_out(text).as_deref().unwrap_or(text))];
+fn scanned(
+    view: &View<'_>,
+    cache: &DerivedCache,
+    scopes: Scopes,
+    text: &str,
+    limit: Limit,
+) -> Result<Vec<Match>, Fault> {
     let words: Vec<[String; 2]> = text.to_lowercase().split_whitespace().map(forms).collect();
-    let has_words = |found: &Match| {
-        let detail = found.detail.as_ref().map_or("", |detail| detail.reveal().as_str());
-        let all = forms(&format!("{} {} {detail}", found.id, found.title.reveal())).join(" ");
-        words.iter().all(|word| word.iter().any(|form| all.contains(form.as_str())))
+    let matches = |all: &[Searchable]| {
+        let wanted = all.iter().filter(|one| one.has(&words)).take(limit.get() + 1);
+        Vec::from_iter(wanted.map(|one| one.found.clone()))
     };
-    let is_wanted = |entry: &Result<Match, Fault>| entry.as_ref().ok().is_none_or(has_words);
-    let mut found: Vec<Result<Match, Fault>> = Vec::new();
+    let mut found = Vec::new();
     if scopes.allows(Scope::CatalogWrite) {
-        let all = view.scan::<Promotions>(Span::all());
-        let all = all.map(|entry| entry.map(|(_, promotion)| of_promotion(promotion)));
-        found.extend(all.filter(is_wanted).take(limit.get() + 1));
+        found.extend(matches(&cache.get::<SearchablePromotions>(view)?.0));
     }
     if scopes.allows(Scope::CatalogRead) {
-        let all = view.scan::<Pages>(Span::all());
-        let all = all
-            .map(|entry| entry.map(|(slug, page)| titled(MatchType::Page, slug, page.content.title, None)));
-        found.extend(all.filter(is_wanted).take(limit.get() + 1));
+        found.extend(matches(&cache.get::<SearchablePages>(view)?.0));
     }
-    found.into_iter().collect()
+    Ok(found)
+}
+
+/// Returns a text folded, as it is and with its umlauts spelled out.
+fn forms(text: &str) -> [String; 2] {
+    [fold(text), fold(spell_out(text).as_deref().unwrap_or(text))]
+}
+
+/// A record with the [`forms`] of its texts. Decoding and folding take much longer than comparing, so a node keeps these.
+struct Searchable {
+    found: Match,
+    text: String,
+}
+
+impl Searchable {
+    fn of(found: Match) -> Self {
+        let detail = found.detail.as_ref().map_or("", |detail| detail.reveal().as_str());
+        let text = forms(&format!("{} {} {detail}", found.id, found.title.reveal())).join(" ");
+        Self { found, text }
+    }
+
+    fn has(&self, words: &[[String; 2]]) -> bool {
+        words.iter().all(|word| word.iter().any(|form| self.text.contains(form.as_str())))
+    }
+}
+
+struct SearchablePromotions(Vec<Searchable>);
+
+impl Derived for SearchablePromotions {
+    type Source = Promotions;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut all = Vec::new();
+        for entry in read.scan::<Promotions>(Span::all()) {
+            all.push(Searchable::of(of_promotion(entry?.1)));
+        }
+        Ok(Self(all))
+    }
+}
+
+struct SearchablePages(Vec<Searchable>);
+
+impl Derived for SearchablePages {
+    type Source = Pages;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut all = Vec::new();
+        for entry in read.scan::<Pages>(Span::all()) {
+            let (slug, page) = entry?;
+            all.push(Searchable::of(titled(MatchType::Page, slug, page.content.title, None)));
+        }
+        Ok(Self(all))
+    }
 }
 
 fn titled(kind: MatchType, id: impl ToString, title: String, detail: Option<String>) -> Match {
@@ -182,8 +234,8 @@ fn of_customer(id: CustomerId, customer: &Customer) -> Match {
     titled(MatchType::Customer, id, name.or_else(|| contact.clone()).unwrap_or_default(), contact)
 }
 
-fn of_product(id: ProductId, product: Product, text: &str) -> Match {
+fn of_product(id: ProductId, product: &Product, text: &str) -> Match {
     let is_exact = product.variants.iter().any(|variant| variant.details.barcode.as_deref() == Some(text));
-    let image = product.images.into_iter().next();
-    Match { is_exact, image, ..titled(MatchType::Product, id, product.title, product.vendor) }
+    let image = product.images.first().cloned();
+    Match { is_exact, image, ..titled(MatchType::Product, id, product.title.clone(), product.vendor.clone()) }
 }

@@ -31,6 +31,18 @@ async fn a_search_finds_only_what_the_scopes_allow() {
 }
 
 #[tokio::test]
+async fn a_search_sees_each_change_of_a_promotion() {
+    let harness = shop().await;
+    for (title, expected) in [("Spring sale", 1), ("Autumn sale", 0)] {
+        let promotion = json!({"name": "offer", "title": title, "kind": "order_percentage", "percent": "10"});
+        let saved = harness.admin("PUT /admin/v1/promotions/offer", &[], &promotion.to_string()).await;
+        assert!(saved.status.is_success(), "{}", saved.text);
+        let found = harness.admin("GET /admin/v1/search?q=spring", &[], "").await.expect(200);
+        assert_eq!(found["data"].as_array().unwrap().len(), expected, "{title}");
+    }
+}
+
+#[tokio::test]
 async fn the_console_opens_an_exact_match_but_only_suggests_it_while_typing() {
     let harness = shop().await;
     let opened = harness.admin("GET /console/search?q=007", &[], "").await;
