@@ -1,10 +1,12 @@
 //! Finds what has no price in a currency, and adds the missing prices at an exchange rate.
 
 use std::cmp::Reverse;
+use std::sync::Arc;
 use std::time::Instant;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
 use shop::catalog::{self, Product, Status, UpdateProduct};
+use shop::derived::Derived;
 use shop::ids::ProductId;
 use shop::pagination::{Found, MAX_LIMIT};
 use shop::pricing::PutPromotionIf;
@@ -12,7 +14,7 @@ use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::shipping::{Shipping, ShippingTable};
 use shop::settings::{Settings, UpdateSettings, settings};
 use shop::user::Scope;
-use shop::{Command, Currency, Money};
+use shop::{Command, Currency, Money, Timestamp};
 use shopnode_api_types::Cursor;
 use shopnode_api_types::pricing::{
     Conversion, ConversionInput, ConversionView, MissingPricesView, UnpricedProduct, UnpricedRule,
@@ -21,7 +23,7 @@ use shopnode_api_types::pricing::{
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::Lane;
 use shopnode_sql::lists::{Unpriced, unpriced};
-use storage::{Read, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 const MAX_COUNTED_PAGES: usize = 200;
 const MAX_LISTED_PRODUCTS: usize = 10;
@@ -31,22 +33,38 @@ const MAX_IN_FLIGHT: usize = 16;
 struct Rules {
     settings: Settings,
     shipping: ShippingTable,
-    /// Those that have not ended.
-    promotions: Vec<Promotion>,
+    promotions: Arc<WithAmounts>,
+}
+
+/// The promotions with amounts or minimum subtotals. No other one depends on a currency.
+struct WithAmounts(Vec<Promotion>);
+
+impl Derived for WithAmounts {
+    type Source = Promotions;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut all = Vec::new();
+        for entry in read.scan::<Promotions>(Span::all()) {
+            all.extend(Some(entry?.1).filter(|it| !it.amounts.is_empty() || !it.min_subtotals.is_empty()));
+        }
+        Ok(Self(all))
+    }
+}
+
+impl WithAmounts {
+    fn not_ended(&self, now: Timestamp) -> impl Iterator<Item = &Promotion> {
+        self.0.iter().filter(move |it| it.until.is_none_or(|until| now < until))
+    }
 }
 
 async fn rules(call: &Call) -> Result<ReadResult<Rules>, Problem> {
     call.require(Scope::CatalogWrite)?;
-    let now = call.app.clock.now();
+    let app = call.app.clone();
     let read = call.read(move |view| {
-        let mut promotions = Vec::new();
-        for entry in view.scan::<Promotions>(Span::all()) {
-            promotions.extend(Some(entry?.1).filter(|it| it.until.is_none_or(|until| now < until)));
-        }
         Ok(Rules {
             settings: settings(view)?,
             shipping: view.get::<Shipping>(&())?.unwrap_or_default(),
-            promotions,
+            promotions: app.derived.get(view)?,
         })
     });
     read.await
@@ -99,9 +117,9 @@ pub async fn find_missing_prices(
         .filter(|method| method.max_total.is_some_and(|most| lacks(&[most])))
         .map(|method| UnpricedRule { name: method.id, title: Some(method.title) })
         .collect();
-    let promotions = (promotions.into_iter())
+    let promotions = (promotions.not_ended(call.app.clock.now()))
         .filter(|it| [&it.amounts, &it.min_subtotals].into_iter().any(|all| !all.is_empty() && lacks(all)))
-        .map(|it| UnpricedRule { name: it.name, title: it.title })
+        .map(|it| UnpricedRule { name: it.name.clone(), title: it.title.clone() })
         .collect();
     let mut priced_in = Vec::from_iter(others.keys().copied());
     priced_in.sort_by_key(|currency| Reverse(others.get(currency).copied()));
@@ -158,7 +176,7 @@ pub async fn convert_prices(call: &Call, input: &ConversionInput) -> Result<Conv
     let started = Instant::now();
     let budget = call.deadline.saturating_duration_since(started) / 2;
     let mut after: Option<ProductId> = input.cursor.as_ref().map(Cursor::key).transpose()?;
-    let commands = rule_commands(rules(call).await?.value, &conversion)?;
+    let commands = rule_commands(rules(call).await?.value, &conversion, call.app.clock.now())?;
     execute_all(call, commands).await?;
     let mut product_count = 0;
     loop {
@@ -176,7 +194,7 @@ pub async fn convert_prices(call: &Call, input: &ConversionInput) -> Result<Conv
     }
 }
 
-fn rule_commands(rules: Rules, conversion: &Conversion) -> Result<Vec<Command>, Problem> {
+fn rule_commands(rules: Rules, conversion: &Conversion, now: Timestamp) -> Result<Vec<Command>, Problem> {
     let mut commands = Vec::<Command>::new();
     if let Some(table) = conversion.shipping(rules.shipping) {
         commands.extend(set_shipping(table).ok().map(Command::from));
@@ -190,9 +208,9 @@ fn rule_commands(rules: Rules, conversion: &Conversion) -> Result<Vec<Command>, 
     if settings != rules.settings {
         commands.push(UpdateSettings { if_revision: Some(settings.revision), settings }.into());
     }
-    for promotion in rules.promotions {
+    for promotion in rules.promotions.not_ended(now) {
         let revision = promotion.revision()?;
-        let put = conversion.promotion(promotion).and_then(|promotion| put_promotion(promotion).ok());
+        let put = conversion.promotion(promotion.clone()).and_then(|promotion| put_promotion(promotion).ok());
         commands.extend(put.map(|put| Command::from(PutPromotionIf { revision, put })));
     }
     Ok(commands)
