@@ -118,6 +118,19 @@ pub fn published_ids(
     }
 }
 
+/// Returns the ids of the newest products of every status. It decodes no product.
+pub fn newest_ids(read: &dyn ReadBytes, limit: usize) -> Result<Vec<ProductId>, Fault> {
+    let filter = Filter { newest_first: true, ..Filter::default() };
+    let mut ids = Vec::new();
+    for status in Status::ALL {
+        for record in read.scan(filter.span::<ProductsByStatus>(|id| (status, id), None)).take(limit) {
+            ids.push(record?.0.1);
+        }
+    }
+    ids.sort_unstable();
+    Ok(ids.into_iter().rev().take(limit).collect())
+}
+
 /// Lists a category. Its index is ordered by status, so the starts of up to three ranges are merged.
 fn in_category(
     read: &dyn ReadBytes,
@@ -158,7 +171,7 @@ pub fn categories(
 
 #[cfg(test)]
 mod tests {
-    use super::{Filter, categories, product_by_slug, products};
+    use super::{Filter, categories, newest_ids, product_by_slug, products};
     use crate::catalog::Status;
     use crate::catalog::commands::fixtures::{create, tea};
     use crate::testing::Harness;
@@ -212,6 +225,14 @@ mod tests {
         check(Filter { created_from: at(4), ..both }, &["9"]);
         check(Filter { created_from: at(3), created_before: at(5), ..Filter::default() }, &["3", "4"]);
         check(Filter { created_from: at(5), created_before: at(3), ..Filter::default() }, &[]);
+    }
+
+    #[test]
+    fn the_newest_ids_are_those_of_the_list() {
+        let harness = shop();
+        let newest = Filter { newest_first: true, ..Filter::default() };
+        let listed = products(&harness.view(), &newest, None, 5).unwrap().map(|(id, _)| id);
+        assert_eq!(newest_ids(&harness.view(), 5).unwrap(), listed.items);
     }
 
     #[test]

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 use shop::catalog::{self, Categories, DeleteCategory, ProductsByCategory, Slug, category};
 use shop::ids::ProductId;
 use shop::pagination::Found;
-use shop::pricing::promotion::references::excluding;
+use shop::pricing::promotion::references::Exclusions;
 use shop::{Code, Outcome, detail};
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductsQuery, SearchQuery};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::catalog::categories::{category_not_found, create_category, update_category};
 use shopnode_app::catalog::search::find_products;
-use shopnode_app::lists::list_products;
+use shopnode_app::lists::list_product_ids;
 use shopnode_app::stock::{item_of, repoint};
 use shopnode_gateway::{PathId, Problem, unexpected};
 use storage::{Read, Span};
@@ -94,14 +94,12 @@ async fn screen(
         let assigned = page.call.app.read_now(|view| {
             Ok(view.scan(Span::<ProductsByCategory>::prefix(slug)).next().transpose()?.is_some())
         })?;
-        let app = &page.call.app;
-        let wanted = slug.clone();
-        let now = app.clock.now();
-        // If the search fails, the form must still open. The deletion then reports the failure.
-        let excluded =
-            app.read_local(move |view| Ok(matches!(excluding(view, &wanted, now), Ok(Some(_))))).await?;
+        let app = page.call.app.clone();
+        let exclusions =
+            page.call.app.read_local(move |view| Ok(app.derived.get::<Exclusions>(view)?)).await?;
+        let is_excluded = exclusions.value.keep(slug, page.call.app.clock.now());
         content = json!({
-            "has_assigned": assigned.value, "is_excluded": excluded.value,
+            "has_assigned": assigned.value, "is_excluded": is_excluded,
             "collection": {"slug": slug, "title": collection.title, "revision": collection.revision},
             "record": record(page, &collection), "members": members,
             "window": {"from": shown.start, "to": shown.end, "count": picked.len(), "size": MAX_SHOWN},
@@ -113,16 +111,11 @@ async fn screen(
     let mut offered: Vec<ProductId> = ticked.take(MAX_SHOWN).collect();
     let words =
         form.map(|form| form.text("_find")).or(page.parameter("find")).filter(|words| !words.is_empty());
-    let query = ProductsQuery {
-        q: words.map(str::to_owned),
-        limit: Limit::new(EXAMPLES),
-        ..ProductsQuery::default()
-    };
-    let found = list_products(&page.call, query).await;
+    let found = to_offer(page, words).await;
     let trouble = found.as_ref().err().map(|problem| keyed(problem.detail()));
-    for product in found.map(|found| found.value.data).unwrap_or_default() {
-        if !offered.contains(&product.id) && !picked.contains(&product.id) {
-            offered.push(product.id);
+    for id in found.unwrap_or_default() {
+        if !offered.contains(&id) && !picked.contains(&id) {
+            offered.push(id);
         }
     }
     let more = json!({"offered": named(page, offered).await?, "trouble": trouble, "uploaded": uploaded});
@@ -130,12 +123,22 @@ async fn screen(
     Ok(page.show("products/collection.html", content).and(more).and(choices))
 }
 
+/// Returns the newest products that match the words. Without words, it does not need the read model.
+async fn to_offer(page: &Page, words: Option<&str>) -> Result<Vec<ProductId>, Problem> {
+    let Some(words) = words else {
+        return Ok(page.call.read(|view| Ok(catalog::newest_ids(view, EXAMPLES.into())?)).await?.value);
+    };
+    let query =
+        ProductsQuery { q: Some(words.to_owned()), limit: Limit::new(EXAMPLES), ..ProductsQuery::default() };
+    Ok(list_product_ids(&page.call, query).await?.value.data)
+}
+
 /// Returns the title and the image of each product. A deleted one has neither.
 async fn named(page: &Page, ids: Vec<ProductId>) -> Result<Vec<Value>, Problem> {
     let read = page.call.read(move |view| {
         let mut rows = Vec::new();
         for id in ids {
-            rows.push(match catalog::product(view, id)? {
+            rows.push(match catalog::indexed_product(view, id)? {
                 Some(product) => json!({"id": id, "title": product.title, "image": product.images.first(), "status": product.status}),
                 None => json!({"id": id, "title": null, "image": null, "status": null}),
             });

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use storage::{Read, ReadBytes, Span};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::{Promotion, Promotions};
 use crate::catalog::{Sku, Slug};
+use crate::derived::Derived;
 use crate::pricing::rules;
 use crate::version::{SKU_CHANGES_SINCE, WHOLE_COLLECTIONS_SINCE};
 use crate::{Code, Ctx, Halt, Rejection, Timestamp, detail};
@@ -57,7 +58,9 @@ pub(crate) fn keep_excluded(ctx: &Ctx<'_, '_>, category: &Slug) -> Result<(), Ha
     if ctx.active_version < WHOLE_COLLECTIONS_SINCE {
         return Ok(());
     }
-    let Some(Promotion { name, .. }) = excluding(&*ctx.tx, category, ctx.now)? else { return Ok(()) };
+    let now = ctx.now;
+    let mut excluding = find(&*ctx.tx, &|promotion: &Promotion| excludes(promotion, category, now))?;
+    let Some(Promotion { name, .. }) = excluding.pop() else { return Ok(()) };
     let detail = detail!(
         "the discount \"{name}\" excludes this collection: change or delete the discount first",
         name = name.to_string()
@@ -65,15 +68,32 @@ pub(crate) fn keep_excluded(ctx: &Ctx<'_, '_>, category: &Slug) -> Result<(), Ha
     Err(Rejection::new(Code::Conflict, detail).into())
 }
 
-/// Returns a promotion that excludes the category and has not ended.
-///
-/// # Errors
-/// `limit_reached` if there are too many promotions to check, and when the state cannot be read.
-pub fn excluding(read: &dyn ReadBytes, category: &Slug, now: Timestamp) -> Result<Option<Promotion>, Halt> {
-    let excludes_it = |promotion: &Promotion| {
-        promotion.excluded.categories.contains(category) && promotion.until.is_none_or(|until| now < until)
-    };
-    Ok(find(read, &excludes_it)?.pop())
+/// Returns whether a promotion excludes the category and has not ended.
+fn excludes(promotion: &Promotion, category: &Slug, now: Timestamp) -> bool {
+    promotion.excluded.categories.contains(category) && promotion.until.is_none_or(|until| now < until)
+}
+
+/// The promotions that exclude any category.
+#[derive(Debug)]
+pub struct Exclusions(Vec<Promotion>);
+
+impl Exclusions {
+    /// Returns whether a promotion keeps the category from being deleted.
+    pub fn keep(&self, category: &Slug, now: Timestamp) -> bool {
+        self.0.iter().any(|promotion| excludes(promotion, category, now))
+    }
+}
+
+impl Derived for Exclusions {
+    type Source = Promotions;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut all = Vec::new();
+        for entry in read.scan::<Promotions>(Span::all()) {
+            all.extend(Some(entry?.1).filter(|promotion| !promotion.excluded.categories.is_empty()));
+        }
+        Ok(Self(all))
+    }
 }
 
 fn find(read: &dyn ReadBytes, is_wanted: &dyn Fn(&Promotion) -> bool) -> Result<Vec<Promotion>, Halt> {
