@@ -47,7 +47,9 @@ async fn found(page: &Page, email: String) -> Result<Value, Problem> {
     let request = PrivacyRequest { email: Private(email.clone()) };
     let rest = overview(&page.call, request).await?;
     if sees_orders {
-        guest = find_guest(page, &email).await?;
+        if rest.has_orders {
+            guest = find_guest(page, &email).await?;
+        }
         let ids = Vec::from_iter(customers.iter().map(|customer| customer.id));
         let email = email.clone();
         let own = page.call.read(move |view| Ok(shop::order::drafts::of_person(view, &ids, Some(&email))?));
