@@ -70,7 +70,7 @@ async fn rules(call: &Call) -> Result<ReadResult<Rules>, Problem> {
     read.await
 }
 
-/// An open view delays new orders, so each reads only one page.
+/// Reads one page, so that the whole catalogue is never in memory.
 async fn products(
     call: &Call,
     after: Option<ProductId>,
