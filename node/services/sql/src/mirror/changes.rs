@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::statements::{copy_row, tables_of};
 use crate::Replica;
-use crate::record::{self, Record, Source};
+use crate::record::{Record, Source};
 use crate::tables::{REVISION, SOURCES};
 
 /// The memory for keys that wait. Beyond it, the copy is compared again.
@@ -45,7 +45,8 @@ pub(super) struct Copied {
 
 impl Changes {
     pub fn begin(replica: Replica, with_personal_data: bool) -> Self {
-        let (_, watch) = replica.store.watch(&record::source_ids(), WATCH_BYTES);
+        let ids = Vec::from_iter(copied_sources().map(|source| source.id));
+        let (_, watch) = replica.store.watch(&ids, WATCH_BYTES);
         Self { replica, watch, with_personal_data }
     }
 
@@ -70,7 +71,7 @@ impl Changes {
         mut copied: BTreeMap<Key, i64>,
         page: usize,
     ) -> Result<(Vec<Key>, Option<Key>), Fault> {
-        let mut sources = Vec::from_iter(SOURCES.iter().filter(|source| after < source.end().as_slice()));
+        let mut sources = Vec::from_iter(copied_sources().filter(|source| after < source.end().as_slice()));
         sources.sort_by_key(|source| source.id);
         let mut own = BTreeMap::<Key, i64>::new();
         let mut bytes = 0;
@@ -140,5 +141,33 @@ impl Changes {
         let rows = rows.collect();
         let hash = value.map(|value| self.hash(value));
         Ok(Some(Copied { key, hash, source: record.source, owner: record.owner, rows }))
+    }
+}
+
+/// Of the other records, not even the keys and hashes leave the shop.
+fn copied_sources() -> impl Iterator<Item = &'static Source> {
+    SOURCES.iter().filter(|&source| tables_of(source).next().is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use shop::order::testing::Desk;
+    use shop::storefront::{Redirects, Target};
+    use storage::TableId;
+
+    use super::Changes;
+    use crate::testing::replica;
+
+    #[test]
+    fn a_record_without_documented_rows_is_not_copied() {
+        let mut desk = Desk::new();
+        let changes = Changes::begin(replica(&desk.harness.store), true);
+        desk.write::<Redirects>(&"/old".to_owned(), &Target { url: "/new".into() });
+        let (stale, _) = changes.compare(&[], BTreeMap::new(), 1_000).unwrap();
+        let records = changes.read(stale).unwrap().records;
+        assert!(!records.is_empty());
+        assert!(records.iter().all(|record| record.source.id != TableId::of::<Redirects>()));
     }
 }
