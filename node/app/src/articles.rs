@@ -1,13 +1,15 @@
 //! Lists and changes the articles of blogs.
 
 use shop::Code;
-use shop::pagination::Found;
-use shop::storefront::{ArticleContent, ArticleKey, DeleteArticle, PutArticle, article, article_listings};
+use shop::storefront::{ArticleContent, ArticleKey, ArticlesByTime, DeleteArticle, PutArticle, article};
 use shopnode_api_types::storefront::{ArticleSummary, ArticleView, ArticlesQuery, has_tag, read_article};
-use shopnode_api_types::{Cursor, IfMatch, Page};
+use shopnode_api_types::{IfMatch, Page};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision};
+use shopnode_sql::lists::Criteria;
+use storage::Direction;
 
 use crate::catalog::images::confirm_urls;
+use crate::filtered_list::{Paging, filtered_page};
 use crate::storefront::revision_to_replace;
 
 /// Only staff see hidden and scheduled articles.
@@ -30,23 +32,20 @@ pub async fn list_articles(
     query: ArticlesQuery,
     audience: Audience,
 ) -> Result<ReadResult<Page<ArticleSummary>>, Problem> {
-    let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Reverse)?;
     let now = call.app.clock.now();
-    let seen = call.read(move |view| {
-        let matching = article_listings(view, after).filter(|entry| {
-            let Ok(((time, (blog, _)), listing)) = entry else { return true };
-            (audience == Audience::Staff || listing.is_visible(*time, now))
-                && query.blog.as_ref().is_none_or(|wanted| wanted == blog)
-                && query.tag.as_ref().is_none_or(|wanted| has_tag(&listing.tags, wanted))
-        });
-        let found = Found::of(matching, query.limit.unwrap_or_default().get())?;
-        let mut items = Vec::new();
-        for ((_, key), _) in found.items {
-            items.extend(article(view, &key)?.map(|article| ArticleSummary::of(key, article, now)));
+    let criteria = query.tag.clone().map(|tag| Criteria::Articles { tag });
+    filtered_page::<ArticlesByTime, _>(call, paging, criteria, move |view, position, listing| {
+        let (time, key) = position;
+        let matches = (audience == Audience::Staff || listing.is_visible(*time, now))
+            && query.blog.as_ref().is_none_or(|wanted| *wanted == key.0)
+            && query.tag.as_ref().is_none_or(|wanted| has_tag(&listing.tags, wanted));
+        if !matches {
+            return Ok(None);
         }
-        Ok(Page::of(Found { items, next: found.next }, |summary| summary))
-    });
-    seen.await
+        Ok(article(view, key)?.map(|article| ArticleSummary::of(key.clone(), article, now)))
+    })
+    .await
 }
 
 /// # Errors

@@ -21,6 +21,7 @@ pub mod customer;
 pub mod design;
 pub mod drafts;
 pub mod exports;
+mod filtered_list;
 pub mod find;
 pub mod findings;
 pub mod identity_provider;

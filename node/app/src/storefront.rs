@@ -4,17 +4,19 @@ use serde_json::Value;
 use shop::catalog::Slug;
 use shop::pricing::tax::Tax;
 use shop::settings::{SetupStep, settings};
-use shop::storefront::{Access, DeletePage, PageContent, PutPage, page, pages, storefront};
+use shop::storefront::{Access, DeletePage, PageContent, PutPage, Redirects, page, pages, storefront};
 use shop::{Code, detail};
 use shopnode_api_types::storefront::{
-    ContentPageSummary, ContentPageView, ContentQuery, RedirectChanges, RedirectsPatch, StorefrontView,
-    patch_storefront, read_page, storefront_images,
+    ContentPageSummary, ContentPageView, ContentQuery, RedirectChanges, RedirectView, RedirectsPatch,
+    RedirectsQuery, StorefrontView, patch_storefront, read_page, redirect_text, storefront_images,
 };
 use shopnode_api_types::{IfMatch, Page};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision};
-use storage::{Read, View};
+use shopnode_sql::lists::Criteria;
+use storage::{Direction, Read, View};
 
 use crate::catalog::images::confirm_urls;
+use crate::filtered_list::{Paging, filtered_page};
 use crate::setup::is_shipping_undecided;
 
 pub fn page_not_found() -> Problem {
@@ -170,6 +172,25 @@ pub(crate) fn revision_to_replace(
         (Some(IfMatch::Any), Some(_)) => Ok(None),
         (Some(expected), Some((revision, _))) => Ok(Some(expected.revision(revision))),
     }
+}
+
+/// Lists redirects by their old path.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`Call::read`].
+pub async fn list_redirects(
+    call: &Call,
+    query: RedirectsQuery,
+) -> Result<ReadResult<Page<RedirectView>>, Problem> {
+    let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Forward)?;
+    let part = query.part();
+    let path = query.path();
+    let criteria = (!part.is_empty()).then(|| Criteria::Redirects { part: part.clone(), path: path.clone() });
+    filtered_page::<Redirects, _>(call, paging, criteria, move |_, from, target| {
+        let matches = *from == path || redirect_text(from, &target).contains(&part);
+        Ok(matches.then(|| RedirectView { from: from.clone(), to: target.url }))
+    })
+    .await
 }
 
 /// Creates, replaces and deletes redirects, all or none.

@@ -29,6 +29,7 @@ mod emails;
 mod errors;
 mod exports;
 mod extensions;
+mod filtered_lists;
 mod find;
 mod findings;
 mod guard;

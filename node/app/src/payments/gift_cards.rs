@@ -1,24 +1,46 @@
-//! Issues, renews and emails gift cards.
+//! Lists, issues, renews and emails gift cards.
 
 use shop::ids::GiftCardId;
 use shop::order::{Order, ResendGiftCard, SealedCode, queries};
-use shop::payment::gift_card::{self, GiftCode};
+use shop::payment::gift_card::{self, GiftCards, GiftCode};
 use shop::payment::gift_card_details::Details;
 use shop::payment::{self, DisableGiftCard, GiveGiftCard, GivenCard, RenewGiftCard, SetGiftCardDetails};
 use shop::private::Private;
 use shop::returns::NewGiftCard;
 use shop::settings::settings;
 use shop::{Code, Command, Money, Outcome, Timestamp, detail};
-use shopnode_api_types::IfMatch;
 use shopnode_api_types::payment::gift_card::{
-    GiftCardInput, GiftCardView, GiftDetailsInput, GiftEmailInput, GiftResendInput, RenewalInput, code_of,
+    GiftCardInput, GiftCardView, GiftCardsQuery, GiftDetailsInput, GiftEmailInput, GiftResendInput,
+    RenewalInput, code_of,
 };
 use shopnode_api_types::settings::time_zone;
+use shopnode_api_types::{IfMatch, Page, Sort};
 use shopnode_auth::{AccountMail, Message};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
 use shopnode_languages::{texts_for, texts_of};
+use shopnode_sql::lists::Criteria;
+use storage::Direction;
 
+use crate::filtered_list::{Paging, filtered_page};
 use crate::request::{derived_secret, encryption_failed};
+
+/// # Errors
+/// `invalid_parameter`, and as [`Call::read`].
+pub async fn list_cards(
+    call: &Call,
+    query: GiftCardsQuery,
+) -> Result<ReadResult<Page<GiftCardView>>, Problem> {
+    // The state has an index of each customer's cards.
+    let Some(ending) = query.ending.clone().filter(|_| query.customer_id.is_none()) else {
+        return call.read(move |view| Ok(query.cards(view)?)).await;
+    };
+    let direction =
+        if query.sort == Some(Sort::NewestFirst) { Direction::Reverse } else { Direction::Forward };
+    let paging = Paging::new(query.cursor.as_ref(), query.limit, direction)?;
+    let criteria = Some(Criteria::GiftCards { ending });
+    filtered_page::<GiftCards, _>(call, paging, criteria, move |view, id, card| query.pick(view, *id, card))
+        .await
+}
 
 /// # Errors
 /// `not_found`, and as [`Call::read`].

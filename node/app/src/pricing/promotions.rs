@@ -1,17 +1,50 @@
-//! Saves and deletes promotions, and manages their single-use codes.
+//! Lists, saves and deletes promotions, and manages their single-use codes.
 
 use shop::Code;
 use shop::catalog::Slug;
 use shop::pricing::promotion::codes::{self, MAX_CODES_PER_COMMAND, MAX_PER_PROMOTION};
 use shop::pricing::promotion::uses::{self, Uses};
-use shop::pricing::promotion::{Promotion, Promotions};
+use shop::pricing::promotion::{Promotion, Promotions, by_code};
 use shop::pricing::{DeleteCodes, DeletePromotion, PutPromotionIf};
-use shopnode_api_types::IfMatch;
-use shopnode_api_types::pricing::{CodesInput, GeneratedCodes, PromotionView, put_promotion};
+use shopnode_api_types::pricing::{
+    CodesInput, GeneratedCodes, PromotionView, PromotionsQuery, promotion_text, put_promotion,
+};
+use shopnode_api_types::{IfMatch, Page};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
-use storage::Read;
+use shopnode_sql::lists::Criteria;
+use storage::{Direction, Read};
 
+use crate::filtered_list::{Paging, filtered_page};
 use crate::request::derived_secret;
+
+/// Lists promotions by name.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`Call::read`].
+pub async fn list_promotions(
+    call: &Call,
+    query: PromotionsQuery,
+) -> Result<ReadResult<Page<PromotionView>>, Problem> {
+    let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Forward)?;
+    let now = call.app.clock.now();
+    let part = query.part();
+    let state = query.state;
+    let mut owner = None;
+    if !part.is_empty() {
+        owner = call.read_records(|view| Ok(by_code(view, &part)?)).await?.value.map(|found| found.name);
+    }
+    let is_filtered = !part.is_empty() || state.is_some();
+    let criteria =
+        is_filtered.then(|| Criteria::Promotions { part: part.clone(), owner: owner.clone(), state, now });
+    filtered_page::<Promotions, _>(call, paging, criteria, move |view, name, promotion| {
+        if owner.as_ref() != Some(name) && !promotion_text(&promotion).contains(&part) {
+            return Ok(None);
+        }
+        let found = PromotionView::of(view, promotion, now)?;
+        Ok(state.is_none_or(|state| state == found.state).then_some(found))
+    })
+    .await
+}
 
 /// # Errors
 /// `not_found`, and as [`Call::read`].

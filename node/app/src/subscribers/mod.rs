@@ -16,29 +16,33 @@ use shopnode_api_types::subscriber::{
 };
 use shopnode_api_types::{Cursor, Page};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult};
-use storage::{Fault, Read, View};
+use shopnode_sql::lists::Criteria;
+use storage::{Direction, Fault, Read, View};
+
+use crate::filtered_list::{Paging, filtered_page};
 
 pub use export::export;
 
 /// # Errors
 /// `invalid_parameter` for a cursor of another list, and as [`Call::read`].
 pub async fn list(call: &Call, query: SubscribersQuery) -> Result<ReadResult<Page<SubscriberView>>, Problem> {
-    let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let limit = query.limit.unwrap_or_default().get();
-    let app = call.app.clone();
+    let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Reverse)?;
+    let status = query.status;
+    let has_status = move |found: &Subscriber| status.is_none_or(|status| status == found.status());
     let part = query.q.unwrap_or_default().trim().to_lowercase();
-    call.read(move |view| {
-        let has_status = |found: &Subscriber| query.status.is_none_or(|status| status == found.status());
-        if let Ok(email) = normalize_email(&part)
-            && let Some(entry) = queries::subscriber(view, &EmailKey::of(&email))?
-        {
-            let data = Vec::from_iter(has_status(&entry.1).then(|| with_link(&app, entry)));
-            return Ok(Page { data, next_cursor: None });
+    if let Ok(email) = normalize_email(&part) {
+        let seen = call.read_records(|view| Ok(queries::subscriber(view, &EmailKey::of(&email))?)).await?;
+        if let Some(entry) = seen.value {
+            let data = Vec::from_iter(has_status(&entry.1).then(|| with_link(&call.app, entry)));
+            return Ok(ReadResult { value: Page { data, next_cursor: None }, index: seen.index });
         }
-        let found = queries::newest::<Subscribers, _>(view, after, limit, |id, found| {
-            (has_status(&found) && found.email.reveal().contains(&part)).then_some((id, found))
-        })?;
-        Ok(Page::of(found, |entry| with_link(&app, entry)))
+    }
+    let is_filtered = !part.is_empty() || status.is_some();
+    let criteria = is_filtered.then(|| Criteria::Subscribers { part: part.clone(), status });
+    let app = call.app.clone();
+    filtered_page::<Subscribers, _>(call, paging, criteria, move |_, id, found| {
+        let matches = has_status(&found) && found.email.reveal().contains(&part);
+        Ok(matches.then(|| with_link(&app, (*id, found))))
     })
     .await
 }

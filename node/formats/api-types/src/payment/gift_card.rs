@@ -191,6 +191,17 @@ impl GiftCardsQuery {
         self.page(read, cards)
     }
 
+    /// Returns the view of a card, unless it has another ending.
+    pub fn pick(
+        &self,
+        read: &dyn ReadBytes,
+        id: GiftCardId,
+        card: GiftCard,
+    ) -> Result<Option<GiftCardView>, Fault> {
+        let matches = self.ending.as_ref().is_none_or(|ending| card.code.ending.eq_ignore_ascii_case(ending));
+        matches.then(|| GiftCardView::of(id, card).with_details(read)).transpose()
+    }
+
     fn page(
         &self,
         read: &dyn ReadBytes,
@@ -203,9 +214,7 @@ impl GiftCardsQuery {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
             }
             let (id, card) = entry?;
-            if self.ending.as_ref().is_none_or(|ending| card.code.ending.eq_ignore_ascii_case(ending)) {
-                data.push(GiftCardView::of(id, card).with_details(read)?);
-            }
+            data.extend(self.pick(read, id, card)?);
             last = Some(id);
         }
         Ok(Page { data, next_cursor: None })

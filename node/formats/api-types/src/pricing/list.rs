@@ -2,13 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 use shop::catalog::Skus;
-use shop::pricing::promotion::{Promotions, by_code};
+use shop::pricing::promotion::Promotion;
 use shop::rejection::Halt;
-use shop::time::Timestamp;
 use storage::{Read, ReadBytes, Span};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{PromotionState, PromotionView, VariantPrices};
+use super::{PromotionState, VariantPrices};
 use crate::{Cursor, Limit, Page};
 
 /// The most variants that are read for one page of price rules.
@@ -63,27 +62,14 @@ pub struct PromotionsQuery {
 }
 
 impl PromotionsQuery {
-    /// Returns promotions by name. A filter reads on until the page is full.
-    pub fn promotions(&self, read: &dyn ReadBytes, now: Timestamp) -> Result<Page<PromotionView>, Halt> {
-        let words = self.q.as_deref().unwrap_or_default().trim().to_uppercase();
-        let owner = by_code(read, &words)?.map(|promotion| promotion.name);
-        let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
-        let span = after.map_or_else(Span::all, |after| Span::after(&after));
-        let mut data = Vec::new();
-        let mut last = None;
-        for entry in read.scan::<Promotions>(span) {
-            if data.len() == self.limit.unwrap_or_default().get() {
-                return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
-            }
-            let (name, promotion) = entry?;
-            let texts = [Some(name.as_str()), promotion.title.as_deref(), promotion.code.as_deref()];
-            let has_words = texts.into_iter().flatten().any(|text| text.to_uppercase().contains(&words));
-            if has_words || owner.as_ref() == Some(&name) {
-                let view = PromotionView::of(read, promotion, now)?;
-                data.extend(self.state.is_none_or(|state| state == view.state).then_some(view));
-            }
-            last = Some(name);
-        }
-        Ok(Page { data, next_cursor: None })
+    /// Returns what the [`promotion_text`] of a match contains, unless it is a single-use code.
+    pub fn part(&self) -> String {
+        self.q.as_deref().unwrap_or_default().trim().to_uppercase()
     }
+}
+
+/// Returns the text in which a promotion is searched.
+pub fn promotion_text(promotion: &Promotion) -> String {
+    let texts = [Some(promotion.name.as_str()), promotion.title.as_deref(), promotion.code.as_deref()];
+    Vec::from_iter(texts.into_iter().flatten()).join("\n").to_uppercase()
 }

@@ -3,14 +3,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use shop::input::refused;
-use shop::rejection::{Halt, Rejection};
-use shop::storefront::{MAX_REDIRECTS_PER_COMMAND, Redirects, SetRedirects, Target, redirect};
+use shop::rejection::Rejection;
+use shop::storefront::{MAX_REDIRECTS_PER_COMMAND, SetRedirects, Target, redirect};
 use shop::{Code, Detail, detail};
-use storage::{Fault, Read, ReadBytes, Span};
+use storage::{Fault, ReadBytes};
 use utoipa::{IntoParams, ToSchema};
 
 use super::link::{after, read_url};
-use crate::{Checks, Cursor, Limit, Page, member};
+use crate::{Checks, Cursor, Limit, member};
 
 /// A cursor must be able to hold the path.
 const MAX_PATH_BYTES: usize = 700;
@@ -179,26 +179,20 @@ pub struct RedirectsQuery {
 }
 
 impl RedirectsQuery {
-    /// Returns redirects by their old path. A search reads on until the page is full.
-    pub fn redirects(&self, read: &dyn ReadBytes) -> Result<Page<RedirectView>, Halt> {
-        let words = self.q.as_deref().unwrap_or_default().trim().to_lowercase();
-        let path = redirect_key(path_of(&words));
-        let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
-        let span = after.map_or_else(Span::all, |after| Span::after(&after));
-        let mut data = Vec::new();
-        let mut last = None;
-        for entry in read.scan::<Redirects>(span) {
-            if data.len() == self.limit.unwrap_or_default().get() {
-                return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
-            }
-            let (from, Target { url }) = entry?;
-            if from == path || from.contains(&words) || url.to_lowercase().contains(&words) {
-                data.push(RedirectView { from: from.clone(), to: url });
-            }
-            last = Some(from);
-        }
-        Ok(Page { data, next_cursor: None })
+    /// Returns what the [`redirect_text`] of a match contains.
+    pub fn part(&self) -> String {
+        self.q.as_deref().unwrap_or_default().trim().to_lowercase()
     }
+
+    /// Returns the old path that `q` names, for example as a full URL. Its redirect matches too.
+    pub fn path(&self) -> String {
+        redirect_key(path_of(&self.part()))
+    }
+}
+
+/// Returns the text in which a redirect is searched.
+pub fn redirect_text(from: &str, target: &Target) -> String {
+    format!("{from}\n{}", target.url.to_lowercase())
 }
 
 /// What `PATCH /admin/v1/redirects` changed.

@@ -1,8 +1,8 @@
 use serde_json::{Value, json};
 use shop::catalog::fixtures::{create, tea};
 use shop::rejection::Rejection;
-use shop::storefront::{PageContent, Redirects, Storefront, Target, UpdateStorefront};
-use shop::testing::{Harness, STORE};
+use shop::storefront::{PageContent, Storefront, UpdateStorefront};
+use shop::testing::Harness;
 
 use super::*;
 use crate::catalog::{CategoryInput, description_html, html_text, patch_product};
@@ -174,19 +174,6 @@ fn product_details_name_what_the_product_has() {
     // A client that is unaware of the details can still replace the variants.
     let patch = json!({"variants": [{"sku": "TEA-2", "options": {"size": "1 kg"}}]});
     assert_eq!(patch_product(id, &product, patch).unwrap().content.details, Default::default());
-}
-
-#[test]
-fn a_redirect_is_found_behind_thousands_of_others() {
-    let harness = Harness::new();
-    let mut tx = harness.store.begin();
-    tx.set_scope(storage::Scope(STORE));
-    for number in 0..=20_000 {
-        tx.put::<Redirects>(&format!("/old-{number:05}"), &Target { url: "/".to_owned() }).unwrap();
-    }
-    harness.store.commit(tx).unwrap();
-    let query = RedirectsQuery { q: Some("old-20000".to_owned()), ..RedirectsQuery::default() };
-    assert_eq!(query.redirects(&harness.view()).unwrap().data.len(), 1);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use http::StatusCode;
 use shop::payment::gift_card;
 use shopnode_api_types::payment::gift_card::{GiftBalanceView, GiftCodeInput, hash_of, test_obstacle};
 use shopnode_app::payments::gift_cards::{
-    disable_card, find_card, issue_card, renew_card, resend_card, set_card_details,
+    disable_card, find_card, issue_card, list_cards, renew_card, resend_card, set_card_details,
 };
 use shopnode_gateway::{Call, Json, Problem, optional_revision};
 use shopnode_operations as op;
@@ -25,9 +25,7 @@ pub fn routes(api: &mut Api) {
         let (done, view) = resend_card(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;
         done.answer(StatusCode::OK, &view)
     });
-    api.add(op::ListGiftCards, async |call, query| {
-        call.read(move |view| Ok(query.cards(view)?)).await?.answer()
-    });
+    api.add(op::ListGiftCards, async |call, query| list_cards(&call, query).await?.answer());
     api.add(op::GetGiftCard, async |call, id| find_card(&call, id).await?.answer());
     api.add(op::PutGiftCardDetails, async |call, (id, body)| {
         let expected = optional_revision(&call.headers)?;

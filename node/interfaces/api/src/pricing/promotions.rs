@@ -20,9 +20,7 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::ListPromotions, async |call, query| {
-        let now = call.app.clock.now();
-        let seen = call.read(move |view| Ok(query.promotions(view, now)?)).await?;
-        let response = seen.answer()?;
+        let response = promotions::list_promotions(&call, query).await?.answer()?;
         let response = with_last_change(&call, "promotions/", response).await?;
         with_zone(&call, response).await
     });

@@ -7,7 +7,7 @@ use shop::user::Scope;
 use shop::{Code, detail};
 use shopnode_api_types::storefront::{RedirectsPatch, RedirectsQuery, read_redirect};
 use shopnode_api_types::{Limit, member};
-use shopnode_app::storefront::update_redirects;
+use shopnode_app::storefront::{list_redirects, update_redirects};
 use shopnode_gateway::Problem;
 use shopnode_theme::format::encoded;
 
@@ -19,7 +19,7 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
     page.call.require(Scope::CatalogRead)?;
     let found = async {
         let query = RedirectsQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
-        let list = page.call.read(move |view| Ok(query.redirects(view)?)).await?.value;
+        let list = list_redirects(&page.call, query).await?.value;
         Ok::<_, Problem>(json!({"list": list}))
     };
     page.list("content/redirects.html", found.await)

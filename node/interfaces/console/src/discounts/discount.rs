@@ -11,7 +11,9 @@ use shopnode_api_types::pricing::{
     CodesInput, KIND_FIELDS, PromotionView, PromotionsQuery, SimulationInput, fields_of, put_promotion,
 };
 use shopnode_api_types::{Checks, IfMatch, Limit, from_value};
-use shopnode_app::pricing::promotions::{delete_promotion, find_promotion, generate_codes, save_promotion};
+use shopnode_app::pricing::promotions::{
+    delete_promotion, find_promotion, generate_codes, list_promotions, save_promotion,
+};
 use shopnode_app::pricing::simulations::run_simulation;
 use shopnode_gateway::{PathId, Problem, expected_revision};
 use shopnode_theme::format::encoded;
@@ -37,7 +39,7 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
         let query = PromotionsQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
         let now = page.call.app.clock.now();
         let sales = sales::matching(&page, &query, now).await?;
-        let list = page.call.read(move |view| Ok(query.promotions(view, now)?)).await?.value;
+        let list = list_promotions(&page.call, query).await?.value;
         Ok::<_, Problem>(json!({"list": list, "sales": sales}))
     };
     page.list("discounts/list.html", found.await)

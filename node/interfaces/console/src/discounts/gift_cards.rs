@@ -15,7 +15,9 @@ use shopnode_api_types::payment::gift_card::{
 use shopnode_api_types::user::CustomerView;
 use shopnode_api_types::{Limit, Reference, Sort};
 use shopnode_app::names::{Place, resolve};
-use shopnode_app::payments::gift_cards::{disable_card, find_card, resend_card, set_card_details};
+use shopnode_app::payments::gift_cards::{
+    disable_card, find_card, list_cards, resend_card, set_card_details,
+};
 use shopnode_gateway::{PathId, Problem, expected_revision};
 
 use crate::history;
@@ -88,7 +90,7 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
             ..page.query(&["q"])?
         };
         let asked_for = query.customer_id;
-        let list = page.call.read(move |view| Ok(query.cards(view)?)).await?.value;
+        let list = list_cards(&page.call, query).await?.value;
         let customers =
             customers(&page, list.data.iter().filter_map(|card| card.customer_id).chain(asked_for))?;
         let cards = Vec::from_iter(list.data.iter().map(|card| shown(card, page.call.app.clock.now())));

@@ -4,6 +4,7 @@
 //! All fail with `invalid_parameter` if the query makes no sense.
 
 mod buyers;
+mod candidates;
 mod credit_notes;
 mod customers;
 pub(crate) mod derived;
@@ -30,6 +31,7 @@ use rusqlite::types::Value;
 use shop::{Code, input};
 
 pub use self::buyers::{guest, guests, orders_for_recipient, orders_with_email, purchases};
+pub use self::candidates::{Criteria, candidates};
 pub use self::credit_notes::credit_notes;
 pub use self::customers::{customers, each_customer};
 pub use self::held::held_orders;

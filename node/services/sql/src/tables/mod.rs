@@ -2,6 +2,7 @@
 //!
 //! Public tables are a contract like the API: columns are only added, at the end. Their comments are the documentation.
 
+pub(crate) mod candidates;
 mod catalog;
 mod customers;
 mod invoices;
@@ -24,6 +25,9 @@ use shop::past_order::PastOrders;
 use shop::payment::DisputeLosses;
 use shop::payment::gift_card::GiftCards;
 use shop::payment::gift_card_history::GiftCardHistory;
+use shop::pricing::promotion::Promotions;
+use shop::storefront::{ArticlesByTime, Redirects};
+use shop::subscriber::Subscribers;
 use shop::user::Customers;
 use shop::withdrawal::Withdrawals;
 
@@ -43,6 +47,10 @@ pub(crate) static SOURCES: &[Source] = &[
     Source::of::<GiftCards>(),
     Source::of::<GiftCardHistory>(),
     Source::of::<Customers>(),
+    Source::of::<Subscribers>(),
+    Source::of::<Redirects>(),
+    Source::of::<Promotions>(),
+    Source::of::<ArticlesByTime>(),
     Source::of::<Products>(),
     Source::of::<Categories>(),
     Source::of::<Locations>(),

@@ -11,6 +11,7 @@ use shop::payment::{
 };
 use shop::user::Scope;
 
+use super::candidates::{GIFT_CARD_KEYS, add_gift_card_key};
 use crate::record::Projected;
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 
@@ -141,7 +142,7 @@ table! {
 }
 
 impl Projected for GiftCards {
-    const TABLES: &'static [&'static Table] = &[&GIFT_CARDS];
+    const TABLES: &'static [&'static Table] = &[&GIFT_CARDS, &GIFT_CARD_KEYS];
 
     fn owner(id: &GiftCardId) -> Vec<Value> {
         vec![id.cell()]
@@ -149,6 +150,7 @@ impl Projected for GiftCards {
 
     fn rows(id: &GiftCardId, card: &GiftCard, rows: &mut Rows) {
         add_gift_card(rows, *id, card);
+        add_gift_card_key(rows, *id, card);
     }
 }
 
