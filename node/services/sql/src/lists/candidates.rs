@@ -1,6 +1,4 @@
 //! Narrows a list of the state to the keys that may match, in the order of the state. The caller tests their records.
-//!
-//! A part of a text is found with FTS5's [trigram tokenizer](https://www.sqlite.org/fts5.html#the_trigram_tokenizer).
 
 #[cfg(test)]
 mod tests;
@@ -16,14 +14,13 @@ use shopnode_api_types::pricing::PromotionState;
 use storage::{Direction, Key};
 
 use super::plan::{COVERED, Filter, JOINED, List, SCATTERED, Source, all_of, indexed};
+use super::trigrams;
 use crate::Error;
 use crate::schema::json;
 use crate::tables::candidates::{stored_key, tags_text};
 
 /// The most keys that one call returns. Tests reach it with few rows.
 const BATCH: u16 = if cfg!(test) { 4 } else { 100 };
-/// The most trigrams that are looked up for one text.
-const MAX_TRIGRAMS: usize = 32;
 /// The cost of reading one row's text.
 const TEST_COST: u64 = 25;
 
@@ -178,7 +175,7 @@ impl Tables {
             return list;
         }
         let also = list.bind(also);
-        if let Some(expression) = trigram_query(part) {
+        if let Some(expression) = trigrams::query(&[part]) {
             let expression = list.bind(expression);
             let rows = format!(
                 "(SELECT rowid AS at FROM {texts} WHERE {texts} MATCH {expression}
@@ -192,15 +189,4 @@ impl Tables {
         list.filters.push(Filter { test, cost: TEST_COST, source: None });
         list
     }
-}
-
-/// Returns the query for FTS5, unless the text is too short for it.
-fn trigram_query(part: &str) -> Option<String> {
-    let letters = Vec::from_iter(part.chars());
-    let step = letters.len().div_ceil(MAX_TRIGRAMS).max(1);
-    // A null character would end the query.
-    let trigrams = letters.windows(3).step_by(step).filter(|trigram| !trigram.contains(&'\0'));
-    let quoted = trigrams.map(|trigram| format!("\"{}\"", String::from_iter(trigram).replace('"', "\"\"")));
-    let quoted = Vec::from_iter(quoted);
-    (!quoted.is_empty()).then(|| quoted.join(" AND "))
 }

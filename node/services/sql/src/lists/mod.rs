@@ -23,6 +23,7 @@ pub(crate) mod stock_skus;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tokens;
+mod trigrams;
 pub(crate) mod unpriced;
 
 use std::str::FromStr;

@@ -10,8 +10,8 @@ use shopnode_api_types::inventory::StockQuery;
 
 use super::plan::{Keys, List};
 use super::search::text_of;
-use super::stock_skus::{MATCHING, UNUSED, trigrams};
-use super::{each_product, parse};
+use super::stock_skus::{MATCHING, UNUSED};
+use super::{each_product, parse, trigrams};
 use crate::Error;
 
 const CLOSED: &str = "SELECT id FROM locations WHERE is_closed";
@@ -56,8 +56,8 @@ fn list(db: &Connection, query: &StockQuery) -> Result<List, Error> {
         let test = format!("instr(lower(sku), lower({})) > 0", list.bind(*word));
         list.filter(test, None);
     }
-    if let Some(trigrams) = trigrams(&words) {
-        let skus = format!("{MATCHING} {}", list.bind(trigrams));
+    if let Some(expression) = trigrams::query(&words) {
+        let skus = format!("{MATCHING} {}", list.bind(expression));
         narrow(db, &mut list, &skus)?;
     }
     if let Some(location) = query.location_id {

@@ -1,7 +1,5 @@
 //! The SKUs that have stock: whether each is in use, and an index of their trigrams. An order changes only the numbers of
 //! stock, and so neither table.
-//!
-//! See "The Trigram Tokenizer" in sqlite.org/fts5.html.
 
 use std::collections::BTreeSet;
 
@@ -19,25 +17,12 @@ pub(crate) const CREATE: &str = "
 /// Selects the SKUs that are not a tracked variant of a product that is not archived.
 pub(super) const UNUSED: &str =
     "SELECT sku FROM admin_stock_skus INDEXED BY admin_stock_skus_0 WHERE NOT is_in_use";
-/// Selects the SKUs that match the [`trigrams`] in the parameter that follows.
+/// Selects the SKUs that match the [query](super::trigrams::query) in the parameter that follows.
 pub(super) const MATCHING: &str = "SELECT sku FROM admin_stock_trigrams WHERE admin_stock_trigrams MATCH";
 
 const ALL: &str = "1";
 /// The SKUs in a JSON array.
 const LISTED: &str = "sku IN (SELECT value FROM json_each(?))";
-
-/// Returns a query that every SKU with all these words matches, and some others too. There is none for short words.
-pub(super) fn trigrams(words: &[&str]) -> Option<String> {
-    let mut terms = BTreeSet::new();
-    for word in words {
-        let letters = Vec::from_iter(word.chars());
-        // A zero byte would end the query.
-        for trigram in letters.windows(3).filter(|trigram| !trigram.contains(&'\0')) {
-            terms.insert(format!("\"{}\"", String::from_iter(trigram).replace('"', "\"\"")));
-        }
-    }
-    (!terms.is_empty()).then(|| Vec::from_iter(terms).join(" AND "))
-}
 
 /// Returns the query for the rows that some SKUs should have.
 fn rows(skus: &str) -> String {
