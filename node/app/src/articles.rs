@@ -34,7 +34,9 @@ pub async fn list_articles(
 ) -> Result<ReadResult<Page<ArticleSummary>>, Problem> {
     let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Reverse)?;
     let now = call.app.clock.now();
-    let criteria = query.tag.clone().map(|tag| Criteria::Articles { tag });
+    // A shopper must not wait for the read model, which falls behind in a rush.
+    let tag = query.tag.clone().filter(|_| audience == Audience::Staff);
+    let criteria = tag.map(|tag| Criteria::Articles { tag });
     filtered_page::<ArticlesByTime, _>(call, paging, criteria, move |view, position, listing| {
         let (time, key) = position;
         let matches = (audience == Audience::Staff || listing.is_visible(*time, now))
