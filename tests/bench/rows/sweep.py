@@ -12,13 +12,14 @@ from dataclasses import dataclass
 
 from harness import table
 from harness.bench import Bench
-from harness.figures import Figure, Sample, known
-from sweep import reads, writes
+from harness.figures import Figure, Measure, Sample, known
+from sweep import reads, sell_outs, writes
 from sweep.shop import FilledShop
 from sweep.timing import Cost, cost, orders_arrive, repeated
 
 ROW = "sweep"
 MAX_GROWTH, MAX_DELAY_BY_READ, MAX_DELAY_BY_WRITE = 2, 3, 10
+MIN_HITS_PERCENT = 95
 #: Below this, the orders' own CPU time and the timer hide a request's growth.
 NOISE_MS = 1.0
 HEADINGS = ["large ms", "usual ms", "growth", "more MB", "order delay", "longest order ms", ""]
@@ -57,13 +58,16 @@ def run(bench: Bench) -> list[Figure]:
     reports and searches that read all orders or log lines of a period. *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the client. The table has the worst lines by growth, by
     order delay and by memory, and the run prints all.
 
-    The benchmark fails if a request grows more than 2 times and by more than 1 ms beyond that, or at an order delay above 3 for a read or 10 for a write.
+    Last, with the cache on, a guest views 200 collections at random. After each 100 views, one size of a product in one of them sells out.
+
+    The benchmark fails if a request grows more than 2 times and by more than 1 ms beyond that, at an order delay above 3 for a read or 10 for a write,
+    or below 95 % of hits.
     """
     if forgotten := writes.forgotten():
         raise RuntimeError(f"the sweep lacks the bulk writes {sorted(forgotten)}: add them to tests/bench/sweep/writes.py")
     with bench.open(FilledShop, "usual", bench.swept_products // 10, bench.swept_variants // 20) as usual, \
             bench.open(FilledShop, "large", bench.swept_products, bench.swept_variants) as large:
-        return measure(bench, usual, large)
+        return [*measure(bench, usual, large), _hits(bench, large), _import(large)]
 
 
 def measure(bench: Bench, usual: FilledShop, large: FilledShop) -> list[Figure]:
@@ -79,6 +83,17 @@ def measure(bench: Bench, usual: FilledShop, large: FilledShop) -> list[Figure]:
              *sorted(lines, key=lambda line: known(line.orders["p99_ms"]) / line.max_delay, reverse=True)[:SHOWN // 2],
              *sorted(lines, key=lambda line: line.large.more_mb, reverse=True)[:SHOWN // 3]]
     return [_figure(line, alone_ms) for line in {line.name: line for line in worst}.values()]
+
+
+def _hits(bench: Bench, shop: FilledShop) -> Figure:
+    percent = sell_outs.share_of_hits(shop) * 100
+    if percent < MIN_HITS_PERCENT:
+        bench.notes.append(f"FAILED: {ROW}: {percent:.1f} % of the views of lists are hits; the goal is at least {MIN_HITS_PERCENT}")
+    return {**_bare("% of cached lists, at one sell-out in 100 views", "found"), "found": percent}
+
+
+def _import(shop: FilledShop) -> Figure:
+    return {**_bare(f"importing {len(shop.share(10_000)):,} customers, without orders", "took_s"), "took_s": shop.customer_import_s}
 
 
 def _orders_alone(shop: FilledShop) -> float:
@@ -162,8 +177,13 @@ def _further(line: Line, alone_ms: float) -> dict[str, float | None]:
 
 
 def _figure(line: Line, alone_ms: float) -> Figure:
-    return {"row": ROW, "subject": f"`{line.name}`" if line.name.startswith("/") else line.name, "clients": 1, "measure": "cpu_ms",
-            "cpu_ms": line.large.cpu_ms, "rounds": 1, "range": None, "beside": None, "more_is_better": False, "further": _further(line, alone_ms)}
+    subject = f"`{line.name}`" if line.name.startswith("/") else line.name
+    return {**_bare(subject, "cpu_ms"), "cpu_ms": line.large.cpu_ms, "further": _further(line, alone_ms)}
+
+
+def _bare(subject: str, measure: Measure) -> Figure:
+    return {"row": ROW, "subject": subject, "clients": 1, "measure": measure, "rounds": 1, "range": None, "beside": None,
+            "more_is_better": measure == "found"}
 
 
 def _row(line: Line, alone_ms: float) -> str:

@@ -142,7 +142,10 @@ class FilledShop(Shop):
             self.api.call("PUT", f"/admin/v1/articles/news/article-{number}", {"title": f"Article {number}", "body": "<p>News</p>", "tags": ["tea"]})
 
     def _people(self) -> None:
-        self.imports(files.customers(self.share(10_000)), "customers")
+        customers = files.customers(self.share(10_000))
+        began = time.monotonic()
+        self.imports(customers, "customers")
+        self.customer_import_s = time.monotonic() - began
         self.imports(files.subscribers(self.share(9_000)), "subscribers")
         for _ in self.share(200):
             card = self.api.call("POST", "/admin/v1/gift-cards", {"amount": {"amount": 5_000, "currency": "EUR"}})
