@@ -41,12 +41,12 @@ class FilledShop(Shop):
             mailbox.shutdown()
         self.environment = CONFIGURATION
         self.run(1)
+        self.api.disconnect()
         for step in (self._settings, self._catalogue, self._content, self._people, self._discounts, self._orders, self._the_customer):
             began = time.monotonic()
-            self.api.disconnect()
             step()
+            self.settle()
             print(f"  {products:,} products: {step.__name__.strip('_')} in {time.monotonic() - began:.0f} s", file=sys.stderr, flush=True)
-        self.settle()
 
     def pid(self) -> int:
         return self.nodes[1]["process"].pid
@@ -129,6 +129,7 @@ class FilledShop(Shop):
             wide = call("POST", "/admin/v1/products", {"title": f"Wide {number}", "status": "published", "options": ["Length", "Width"],
                                                        "variants": variants})
         job = self.imports(files.products(range(half, self.skus), tags))
+        self.settle()
         self.imports(files.collections(collections, self.skus), "collections")
         call("POST", "/admin/v1/categories", {"title": "Common", "details": {"conditions": [{"tag": files.COMMON_TAG}]}})
         product = call("GET", "/store/v1/products/bench-1")
@@ -166,7 +167,7 @@ class FilledShop(Shop):
     def _orders(self) -> None:
         call = self.api.call
         load.run("orders", PATIENCE_S, to=self.addresses(), token=self.token(), skus=self.skus, varied=True, operations=len(self.share(5_000)))
-        self.api.disconnect()
+        self.settle()
         shipped = self.ids("/admin/v1/orders?sort=created_at", len(self.share(300)))
         for order in shipped:
             call("POST", f"/admin/v1/orders/{order}/mark-paid", {})
