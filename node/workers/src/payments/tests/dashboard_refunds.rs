@@ -10,10 +10,9 @@ use shop::payment::{
 };
 use shopnode_base::terms::STORE;
 use shopnode_cluster::testing::until;
-use shopnode_telemetry::metrics::Backlog;
 
 use super::Harness;
-use crate::backlog::{self, Part};
+use crate::backlog;
 use crate::payments::failure::PASSING_MS;
 
 impl Harness {
@@ -132,10 +131,8 @@ async fn a_refund_stays_unsent_while_the_others_cannot_be_listed() {
     harness.request_refunds(order, &[300]).await;
     let waiting = |minutes: u64| {
         let view = harness.replica().store.view().in_scope(STORE);
-        let mut backlog = Backlog::default();
         let now = harness.cluster.clock(1).now().plus_millis(minutes * 60_000);
-        backlog::step(&mut backlog, &view, now, Part::QUEUES).unwrap();
-        backlog.refunds_waiting
+        backlog::for_findings(&view, now).unwrap().refunds_waiting
     };
     assert_eq!((waiting(5), waiting(20)), (vec![], vec![harness.order(order).number]));
     assert_eq!(harness.finish_refunds(order).await, [300]);
