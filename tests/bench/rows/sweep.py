@@ -161,12 +161,12 @@ def _writes(bench: Bench, usual: FilledShop, large: FilledShop) -> Iterator[Line
 
 def _write(write: writes.Write, shop: FilledShop) -> tuple[Cost, Sample]:
     def until_read(action: writes.Action) -> writes.Action:
-        # A search waits for the read model.
-        return lambda: (action(), shop.api.call("GET", "/admin/v1/products?q=nothing"))
+        # An export waits for the read model, however far it is behind.
+        return lambda: (action(), shop.api.get("/admin/v1/exports/products?q=nothing"))
 
     shop.api.disconnect()
     actions = [until_read(write.prepare(shop, next(writes.TURNS))) for _ in range(WRITE_TURNS)]
-    shop.api.call("GET", "/admin/v1/products?q=nothing")
+    shop.settle()
     with orders_arrive(shop) as orders:
         return cost(shop, iter(actions)), orders
 

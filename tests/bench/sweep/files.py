@@ -11,10 +11,12 @@ WORDS = random.Random(0).sample(["".join(parts) for parts in itertools.product(S
 CUMULATIVE_WEIGHTS = list(itertools.accumulate(1 / rank for rank in range(1, len(WORDS) + 1)))
 SIZES = ["S", "M", "L"]
 ON_HAND = 1_000_000
+#: The header and the trailer of a GIF.
+IMAGE = b"GIF89a" + bytes([1, 0, 2, 0, 0, 0, 0]) + b";"
 #: Every tenth product has this tag.
 COMMON_TAG = "common"
-PRODUCT_COLUMNS = ["Handle", "Title", "Body (HTML)", "Vendor", "Type", "Tags", "Status", "Option1 Name", "Option1 Value", "Variant SKU",
-                   "Variant Price", "Variant Inventory Tracker", "Variant Inventory Qty"]
+PRODUCT_COLUMNS = ["Handle", "Title", "Body (HTML)", "Vendor", "Type", "Tags", "Status", "Image Src", "Option1 Name", "Option1 Value",
+                   "Variant SKU", "Variant Price", "Variant Inventory Tracker", "Variant Inventory Qty"]
 
 
 def table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> bytes:
@@ -27,14 +29,14 @@ def words(source: random.Random, count: int) -> str:
     return " ".join(source.choices(WORDS, cum_weights=CUMULATIVE_WEIGHTS, k=count))
 
 
-def products(numbers: range, tags: int, prefix: str = "bench") -> bytes:
+def products(numbers: range, tags: int, image: str, prefix: str = "bench") -> bytes:
     """Each product has three sizes. The first is the SKU that the load generator orders. One product in a hundred lacks the last."""
     rows: list[list[object]] = []
     for number in numbers:
         source = random.Random(number)
         tagged = [f"tag-{source.randrange(tags)}" for _ in range(3)] + ([COMMON_TAG] if number % 10 == 0 else [])
         own = [words(source, 4).title(), f"<p>{words(source, 40)}</p>", f"Vendor {number % 200}", f"Type {number % 20}", ", ".join(tagged),
-               "active", "Size"]
+               "active", image, "Size"]
         price = f"{source.randrange(100, 10_000) / 100:.2f}"
         for place, size in enumerate(SIZES):
             sku = f"{prefix.upper()}-{number}" + (f"-{size}" if place else "")

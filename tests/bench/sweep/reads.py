@@ -71,6 +71,7 @@ LEFT_OUT = {
     r"/login/provider|/oauth/|/device$": "it needs another party to a sign-in",
     r"/last-restore|/business|/payment-link|/legal-guarantee|^/forms/": "it shows one record, which the shop lacks",
     r"^/subscription/|^/cart/restore": "it needs a link from an email",
+    r"^/account/erase$|/settings/.*/(server|credentials|stripe|token|keys)$": "it needs a sign-in of the last minutes, and shows only a form",
     r"^/console/live": "it is a stream of events",
 }
 #: These responses have all records of a kind, or a record that is larger in the large shop, so their time may grow with their length.

@@ -113,6 +113,8 @@ class FilledShop(Shop):
         identity = {"address": ADDRESS, "email": "shop@example.com", "vat_id": "DE136695976"}
         call("PATCH", "/admin/v1/storefront", {"access": "open", "identity": identity})
         call("PATCH", "/admin/v1/invoice-settings", {"issue_on": "payment"})
+        #: That of every product. The feed has only products with an image.
+        self.image: str = call("POST", "/admin/v1/images", files.IMAGE, {"Content-Type": "image/gif"})["url"]
         call("POST", "/admin/v1/product-fields", {"key": "material", "label": "Material"})
         self.samples |= {"client": self.client["client_id"], "staff": call("GET", "/admin/v1/staff")["data"][0]["id"],
                          "location": call("GET", "/admin/v1/locations")["data"][0]["id"]}
@@ -120,15 +122,15 @@ class FilledShop(Shop):
     def _catalogue(self) -> None:
         call, collections = self.api.call, self.share(500)
         half, tags = self.skus // 2, len(collections) * 4 // 5
-        self.imports(files.products(range(half), tags))
+        self.imports(files.products(range(half), tags, self.image))
         # In the middle, they are on no list's first page.
         for number in range(WIDE_PRODUCTS):
             variants = [{"sku": f"WIDE-{number}-{place}", "options": {"Length": f"{place % 50} cm", "Width": f"{place // 50} cm"},
                          "prices": [{"amount": 1_000 + place, "currency": "EUR"}], "stock": [{"on_hand": files.ON_HAND}]}
                         for place in range(self.variants)]
             wide = call("POST", "/admin/v1/products", {"title": f"Wide {number}", "status": "published", "options": ["Length", "Width"],
-                                                       "variants": variants})
-        job = self.imports(files.products(range(half, self.skus), tags))
+                                                       "variants": variants, "images": [self.image]})
+        job = self.imports(files.products(range(half, self.skus), tags, self.image))
         self.settle()
         self.imports(files.collections(collections, self.skus), "collections")
         call("POST", "/admin/v1/categories", {"title": "Common", "details": {"conditions": [{"tag": files.COMMON_TAG}]}})

@@ -4,11 +4,9 @@ import itertools
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from harness import processes
-
 from . import files
 from .reads import DOCUMENT, resolved
-from .shop import ADDRESS, PATIENCE_S, FilledShop
+from .shop import ADDRESS, FilledShop
 
 #: An operation is a bulk write if it starts a job, or takes a list of at least this length.
 LONG_LIST = 100
@@ -71,12 +69,12 @@ def _imports(shop: FilledShop, file: bytes, kind: str | None = None) -> Action:
 
 @write("import 500 products", "import_products", "start_import")
 def _(shop: FilledShop, turn: int) -> Action:
-    return _imports(shop, files.products(range(500), tags=400, prefix=f"new{turn}"))
+    return _imports(shop, files.products(range(500), 400, shop.image, f"new{turn}"))
 
 
 @write("undo an import of 500 products", "undo_import")
 def _(shop: FilledShop, turn: int) -> Action:
-    job = shop.imports(files.products(range(500), tags=400, prefix=f"new{turn}"))
+    job = shop.imports(files.products(range(500), 400, shop.image, f"new{turn}"))
     return lambda: shop.finish(shop.api.call("POST", f"/admin/v1/imports/{job['id']}/undo"))
 
 
@@ -145,8 +143,10 @@ def _(shop: FilledShop, turn: int) -> Action:
 
 
 @write("generate 1,000 codes")
-def _(shop: FilledShop, _turn: int) -> Action:
-    return _post(shop, "/admin/v1/promotions/once/codes", {"count": 1_000})
+def _(shop: FilledShop, turn: int) -> Action:
+    name = f"once-{turn}"
+    shop.api.call("PUT", f"/admin/v1/promotions/{name}", {"name": name, "single_use_codes": True, "kind": "order_percentage", "percent": "10"})
+    return _post(shop, f"/admin/v1/promotions/{name}/codes", {"count": 1_000})
 
 
 @write("a quick order of 100 variants", "create_cart", "replace_cart_items")
@@ -195,5 +195,4 @@ def _(shop: FilledShop, turn: int) -> Action:
     for number in range(2_000):
         order = shop.order([f"BENCH-{number % shop.skus}"], email)
         shop.api.call("POST", f"/admin/v1/orders/{order['id']}/cancel", {})
-    processes.until("the read model", lambda: not shop.api.call("GET", f"/admin/v1/orders?status=open&q={email}")["data"], PATIENCE_S)
     return _post(shop, "/admin/v1/privacy/erase", {"email": email})
