@@ -42,6 +42,7 @@ mod import_archives;
 mod import_files;
 mod import_people;
 mod import_sale_rules;
+mod import_work;
 mod imports;
 mod labels;
 mod limits;

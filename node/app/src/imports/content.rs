@@ -132,8 +132,8 @@ async fn import(
             let shop = Shop { currency: settings(view)?.currency, base, active_version, now, redirect_edits };
             let mut plan = read.plan(view, &shop, first)?;
             if let Some(age) = age {
-                later.add_imports(view)?;
-                check_plan(view, &mut plan, age, &later)?;
+                later.begin_batch();
+                check_plan(view, &mut plan, age, &mut later)?;
             }
             Ok((plan, later))
         });

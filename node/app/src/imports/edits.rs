@@ -11,7 +11,7 @@ pub(super) fn check_product(
     view: &View<'_>,
     content: &Content,
     age: FileAge,
-    later: &LaterWrites,
+    later: &mut LaterWrites,
 ) -> Result<Option<Detail>, Fault> {
     let known = catalog::product_by_slug(view, &content.slug)?;
     let is_harmless = match known {
@@ -29,7 +29,7 @@ pub(super) fn check_plan(
     view: &View<'_>,
     plan: &mut Plan,
     age: FileAge,
-    later: &LaterWrites,
+    later: &mut LaterWrites,
 ) -> Result<(), Fault> {
     for step in std::mem::take(&mut plan.steps) {
         match check(view, &step.command, age, later)? {
@@ -44,7 +44,7 @@ fn check(
     view: &View<'_>,
     command: &Command,
     age: FileAge,
-    later: &LaterWrites,
+    later: &mut LaterWrites,
 ) -> Result<Option<Detail>, Fault> {
     if let Some(deletion) = later.undone_deletion(view, command)? {
         return Ok(Some(deletion_error(deletion)));

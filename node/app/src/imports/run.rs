@@ -360,10 +360,10 @@ impl Run {
             if needs_trail {
                 later.add_products(view, made_at)?;
             }
-            later.add_imports(view)?;
+            later.begin_batch();
             let mut checked = Vec::new();
             for content in products {
-                let cause = edits::check_product(view, &content, age, &later)?;
+                let cause = edits::check_product(view, &content, age, &mut later)?;
                 checked.push((content, cause));
             }
             Ok((checked, later))

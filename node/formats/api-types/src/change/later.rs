@@ -46,7 +46,7 @@ pub fn undone_edit(
     read: &dyn ReadBytes,
     command: &Command,
     age: FileAge,
-    later: &LaterWrites,
+    later: &mut LaterWrites,
 ) -> Result<Option<UndoneEdit>, Fault> {
     for planned in preview(read, command)? {
         if planned.action != AuditAction::Changed {
@@ -69,10 +69,10 @@ fn undone_by(
     read: &dyn ReadBytes,
     planned: &RecordChange,
     age: FileAge,
-    later: &LaterWrites,
+    later: &mut LaterWrites,
 ) -> Result<Option<UndoneEdit>, Fault> {
     let Some(subject) = Subject::named(&planned.object) else { return Ok(None) };
-    let History { edits, unexplained_at } = History::of(read, &subject, age, &later.imported)?;
+    let History { edits, unexplained_at } = History::of(read, &subject, age, &mut later.imported)?;
     let mut newer = edits.iter().filter(|edit| edit.is_newer(age.made_at));
     if let Some(undone) = newer.find_map(|edit| edit.undone_by(planned)) {
         return Ok(Some(undone));

@@ -11,7 +11,7 @@ use storage::{Fault, ReadBytes};
 
 use super::difference::RecordChange;
 use super::later::FileAge;
-use super::later_imports::{ImportedWrites, Source};
+use super::later_imports::{ImportedWrites, Reach, Source};
 use super::later_trail::UNDO_IMPORT;
 use super::subject::{Subject, Version};
 use super::undo::differs_by_copies;
@@ -21,7 +21,8 @@ const MAX_WRITES: usize = 50;
 
 #[derive(Default)]
 pub(super) struct History {
-    /// Newest first, without undone imports and copies of images.
+    /// Newest first, without undone imports and copies of images. Those before the file's time are reliable only if
+    /// [`FileAge::may_be_older`] is set.
     pub edits: Vec<Edit>,
     /// The time of the version before these edits, unless an import has created the record with it. Any of its fields may be
     /// from that time.
@@ -64,14 +65,14 @@ impl History {
         read: &dyn ReadBytes,
         subject: &Subject,
         age: FileAge,
-        imported: &ImportedWrites,
+        imported: &mut ImportedWrites,
     ) -> Result<Self, Fault> {
         let mut history = Self::default();
         let current = State::of(subject, subject.stored(read)?.as_deref())?;
         let Some(mut state) = current.filter(|state| age.may_be_older || state.at > age.made_at) else {
             return Ok(history);
         };
-        let mut writes = known_writes(read, subject, age, imported)?;
+        let mut writes = needed_writes(read, subject, &state, age, imported)?;
         let mut has_undo = false;
         // Each round uses up a write, or goes to the state of one.
         loop {
@@ -110,6 +111,38 @@ impl State {
     fn key(&self) -> StateKey {
         (self.at, self.version.revision)
     }
+}
+
+/// Returns the known writes. Those of earlier imports are read only if they can matter to the file.
+fn needed_writes(
+    read: &dyn ReadBytes,
+    subject: &Subject,
+    current: &State,
+    age: FileAge,
+    imported: &mut ImportedWrites,
+) -> Result<BTreeMap<StateKey, Write>, Fault> {
+    if !age.may_be_older {
+        imported.catch_up(read, Reach::SinceFile, age.made_at)?;
+        let writes = known_writes(read, subject, age, imported)?;
+        if lead_back_to(&writes, current, age.made_at) {
+            return Ok(writes);
+        }
+    }
+    imported.catch_up(read, Reach::All, age.made_at)?;
+    known_writes(read, subject, age, imported)
+}
+
+/// Returns whether no write is missing between a time and the current state.
+fn lead_back_to(writes: &BTreeMap<StateKey, Write>, current: &State, time: Timestamp) -> bool {
+    let mut state = current;
+    for _ in 0..writes.len() {
+        let Some(write) = writes.get(&state.key()) else { return false };
+        match &write.before {
+            Some(before) if before.at > time => state = before,
+            _ => return true,
+        }
+    }
+    false
 }
 
 /// Returns the writes by the state that they have left.

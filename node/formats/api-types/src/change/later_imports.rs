@@ -16,7 +16,7 @@ use super::subject::Subject;
 const MAX_IMPORTS: usize = 10_000;
 const MAX_WRITES: usize = 500_000;
 
-/// An index of the writes of imports.
+/// An index of the writes of imports. Filling it reads every record that they have written, so that waits for the first question.
 #[derive(Debug, Default)]
 pub(super) struct ImportedWrites {
     /// The number of each import's writes that were read.
@@ -24,6 +24,16 @@ pub(super) struct ImportedWrites {
     /// The writes by object, each as its import and its number.
     writes: BTreeMap<String, BTreeSet<(JobId, u32)>>,
     total: usize,
+    /// The imports that were read in this batch.
+    reach: Option<Reach>,
+}
+
+/// The imports that a question needs. A later one includes the earlier one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Reach {
+    /// Those that had not ended when the file was made.
+    SinceFile,
+    All,
 }
 
 /// The import that has made a change.
@@ -45,10 +55,20 @@ struct Options {
 }
 
 impl ImportedWrites {
-    /// Reads the writes since the last call.
-    pub fn catch_up(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
+    pub fn begin_batch(&mut self) {
+        self.reach = None;
+    }
+
+    /// Reads the writes that the index lacks, once in each batch.
+    pub fn catch_up(&mut self, read: &dyn ReadBytes, reach: Reach, made_at: Timestamp) -> Result<(), Fault> {
+        if self.reach >= Some(reach) {
+            return Ok(());
+        }
         for row in read.scan::<Imports>(Span::all().reversed()).take(MAX_IMPORTS) {
             let (id, import) = row?;
+            if reach == Reach::SinceFile && has_ended_before(read, id, made_at)? {
+                continue;
+            }
             let first = self.counts.insert(id, import.written).unwrap_or(0);
             for number in (first..import.written).take(MAX_WRITES - self.total) {
                 let item = read.get::<Items>(&(id, Part::Changes as u8, number))?;
@@ -61,6 +81,7 @@ impl ImportedWrites {
                 self.total += 1;
             }
         }
+        self.reach = Some(reach);
         Ok(())
     }
 
@@ -98,6 +119,10 @@ impl Source {
             undo: undo.map(|undo| undo.created_at..=undo.finished_at.unwrap_or(undo.updated_at)),
         })
     }
+}
+
+fn has_ended_before(read: &dyn ReadBytes, id: JobId, time: Timestamp) -> Result<bool, Fault> {
+    Ok(job(read, id)?.and_then(|job| job.finished_at).is_some_and(|at| at < time))
 }
 
 /// Returns whether an import's file was made after a time. One that has overwritten the shop counts as made at its start.

@@ -51,9 +51,9 @@ pub enum Deletion {
 }
 
 impl LaterWrites {
-    /// Reads what imports have written since the last call. Call it before each batch, which may follow the import's own writes.
-    pub fn add_imports(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
-        self.imported.catch_up(read)
+    /// Call it before each batch, which may follow writes of this import or of another.
+    pub fn begin_batch(&mut self) {
+        self.imported.begin_batch();
     }
 
     /// Adds the deletions and the bulk edits of products.

@@ -1,0 +1,78 @@
+//! An import reads what earlier imports have written only if that can matter to its file.
+
+use std::cell::Cell;
+use std::sync::atomic::Ordering;
+
+use shop::Command;
+use shop::catalog::{Content, UpsertProducts, product_by_slug};
+use shop::import::Items;
+use shopnode_api_types::change::{FileAge, LaterWrites, undone_edit};
+use shopnode_base::terms::STORE;
+use shopnode_cluster::services::Core;
+use storage::{Direction, Fault, KeyRange, Raw, ReadBytes, Scan, Scope, Table};
+
+use super::commerce::selling;
+use super::woocommerce::upload;
+use crate::Harness;
+
+const CUPS: usize = 14;
+
+/// Counts the items of imports that are looked up.
+struct Counting<'r> {
+    read: &'r dyn ReadBytes,
+    items: Cell<usize>,
+}
+
+impl ReadBytes for Counting<'_> {
+    fn scope(&self) -> Scope {
+        self.read.scope()
+    }
+
+    fn get_bytes(&self, key: &[u8]) -> Result<Option<Raw>, Fault> {
+        if key.first() == Some(&Items::PREFIX) {
+            self.items.set(self.items.get() + 1);
+        }
+        self.read.get_bytes(key)
+    }
+
+    fn may_contain_suffix_bytes(&self, prefix: u8, suffix: &[u8]) -> Result<bool, Fault> {
+        self.read.may_contain_suffix_bytes(prefix, suffix)
+    }
+
+    fn scan_bytes<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {
+        self.read.scan_bytes(range, direction)
+    }
+}
+
+/// Returns whether saving the product would undo an edit, and how many items were read to tell.
+fn check(shop: &Harness, content: &Content, age: FileAge) -> (bool, usize) {
+    let view = shop.core.store().view().in_scope(STORE);
+    let read = Counting { read: &view, items: Cell::new(0) };
+    let command = Command::from(UpsertProducts { products: vec![content.clone()] });
+    let undone = undone_edit(&read, &command, age, &mut LaterWrites::default()).unwrap();
+    (undone.is_some(), read.items.get())
+}
+
+#[tokio::test]
+async fn new_products_and_lists_do_not_read_earlier_imports() {
+    let shop = selling().await;
+    let rows = String::from_iter((0..CUPS).map(|number| format!("cup-{number},Cup,draft,CUP-{number},5\n")));
+    let job = upload(&shop, "/admin/v1/imports", &format!("Handle,Title,Status,SKU,Price\n{rows}")).await;
+    let (cup, made_at) = {
+        let view = shop.core.store().view().in_scope(STORE);
+        let (_, cup) = product_by_slug(&view, &"cup-13".parse().unwrap()).unwrap().unwrap();
+        let job = shop::job::job(&view, job["id"].as_str().unwrap().parse().unwrap()).unwrap().unwrap();
+        (cup.content(), job.finished_at.unwrap().plus_millis(1))
+    };
+    let of_list = FileAge { made_at, may_be_older: false };
+    let of_export = FileAge { made_at, may_be_older: true };
+
+    let new = Content { slug: "mug".parse().unwrap(), ..cup.clone() };
+    assert_eq!(check(&shop, &new, of_export), (false, 0));
+
+    shop.core.ahead_ms.fetch_add(1_000, Ordering::Relaxed);
+    upload(&shop, "/admin/v1/imports?made_at=2099-01-01T00:00:00Z", "SKU,Price\nCUP-13,6\n").await;
+    let (undoes, items) = check(&shop, &cup, of_list);
+    assert!(undoes && items < CUPS, "{undoes}, {items} items");
+    assert!(check(&shop, &cup, of_export).0);
+}
