@@ -3,17 +3,18 @@
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
 
-use shop::Currency;
+use rusqlite::Connection;
 use shop::catalog::membership::{Label, Rule, Test};
 use shop::catalog::{CategorySort, Outline, Slug, category};
+use shop::{Currency, Timestamp};
 use shopnode_api_types::catalog::SearchSort;
 use storage::{Fault, ReadBytes};
 
 use super::ByNumber;
 use super::card::{CATEGORY, Choice, PriceList, tag_key, vendor_key};
-use super::listings::Block;
+use super::listings::{Block, Listings};
 use super::mask::{Mask, bit, places, with_any};
-use super::products::Products;
+use super::products::{Products, Summary};
 use crate::Error;
 use crate::words::fold;
 
@@ -21,6 +22,8 @@ use crate::words::fold;
 pub(super) const UNPLACED: i64 = i64::MAX;
 /// Up to this many keys are looked up in a block. With more, the block's keys are looked up in the collection.
 const FEW_KEYS: usize = 32;
+/// With more keys, testing them all against a summary costs as much as reading the block.
+const MAX_TESTED_KEYS: usize = 256;
 /// What a usual rule takes in memory, roughly.
 const RULE_BYTES: usize = 256;
 
@@ -30,6 +33,8 @@ pub struct Collection {
     pub(super) sort: SearchSort,
     /// The position of each product that was picked by hand.
     picked: HashMap<u128, i64, foldhash::fast::RandomState>,
+    /// The keys of `picked`, in ascending order.
+    picked_ids: Vec<u128>,
     /// The rules that need a tag, vendor or category, by its key, each without that test.
     keyed: ByNumber<Vec<Rule<u64>>>,
     unkeyed: Vec<Rule<u64>>,
@@ -66,6 +71,7 @@ impl Collection {
                 .zip(0..)
                 .map(|(id, position)| (u128::from_be_bytes(id.0), position))
                 .collect(),
+            picked_ids: Vec::new(),
             keyed: ByNumber::default(),
             unkeyed: Vec::new(),
         };
@@ -82,6 +88,8 @@ impl Collection {
                 collection.add_rule(rule);
             }
         }
+        collection.picked_ids = Vec::from_iter(collection.picked.keys().copied());
+        collection.picked_ids.sort_unstable();
         Ok(Some(collection))
     }
 
@@ -93,6 +101,26 @@ impl Collection {
             }
             None => self.unkeyed.push(rule),
         }
+    }
+
+    /// Returns the blocks that may have members, in the order of [`Block::all`].
+    pub(super) fn blocks<'a>(
+        &self,
+        db: &'a Connection,
+        listings: &'a Listings,
+        now: Timestamp,
+    ) -> Result<Vec<Block<'a>>, Error> {
+        if !self.unkeyed.is_empty() || self.keyed.len() > MAX_TESTED_KEYS {
+            return Ok(Block::all(db, listings, now)?);
+        }
+        Block::wanted(db, listings, now, &|summary: &Summary| {
+            self.may_have_picks(summary) || self.keyed.keys().any(|key| summary.labels.may_have(*key))
+        })
+    }
+
+    fn may_have_picks(&self, block: &Summary) -> bool {
+        let first = self.picked_ids.partition_point(|id| *id < block.lowest_id);
+        self.picked_ids.get(first).is_some_and(|id| *id <= block.highest_id)
     }
 
     /// Returns those of a block's products `among` that the collection has.
@@ -116,7 +144,7 @@ impl Collection {
                 }
             }
         }
-        if self.has_picks() {
+        if self.may_have_picks(&products.summary) {
             for place in places(among & !members) {
                 if self.picked.contains_key(&products.heads[place].id) {
                     members |= bit(place);
@@ -129,6 +157,7 @@ impl Collection {
     /// Returns about how much memory it needs.
     pub(super) fn bytes(&self) -> usize {
         self.picked.capacity() * size_of::<(u128, i64)>()
+            + self.picked_ids.capacity() * size_of::<u128>()
             + (self.keyed.len() + self.unkeyed.len()) * RULE_BYTES
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Triggers give a block a new version whenever one of its rows changes. So a change costs the next search one block, however
 //! large the catalogue is. An index has three parts, each of which is made when a search first needs it.
+//! The summaries of all blocks are also kept together, so that a search can skip a block without looking it up.
 
 use std::any::Any;
 use std::io;
@@ -17,7 +18,7 @@ use super::mask::{BLOCK, locate};
 use super::memo::Memos;
 use super::memory::Memory;
 use super::prices::Prices;
-use super::products::Products;
+use super::products::{Products, Summary};
 use super::values::Values;
 use crate::Error;
 
@@ -34,6 +35,11 @@ pub(crate) const CREATE: &str = "
     END;
     CREATE TRIGGER listing_changed AFTER UPDATE ON catalog_listings BEGIN
         REPLACE INTO catalog_blocks VALUES (old.product / 128, random()), (new.product / 128, random());
+    END;
+    CREATE TABLE catalog_blocks_version (version INTEGER) STRICT;
+    INSERT INTO catalog_blocks_version VALUES (random());
+    CREATE TRIGGER block_changed AFTER INSERT ON catalog_blocks BEGIN
+        UPDATE catalog_blocks_version SET version = random();
     END;";
 
 /// What the searches of one read model have read.
@@ -77,6 +83,15 @@ pub(super) enum PartKey {
     /// With the facets of these custom fields.
     Values(Vec<u32>),
     Prices(PriceList),
+    /// Those of all blocks, kept under the number 0.
+    Summaries,
+}
+
+/// A row of `catalog_blocks`, with the summary of its products.
+struct Summarized {
+    number: usize,
+    version: i64,
+    summary: Summary,
 }
 
 /// A row of `catalog_listings`.
@@ -132,12 +147,25 @@ impl<'a> Block<'a> {
         listings: &'a Listings,
         now: Timestamp,
     ) -> rusqlite::Result<Vec<Block<'a>>> {
-        let mut select = db.prepare_cached("SELECT block, version FROM catalog_blocks ORDER BY block")?;
-        let mut rows = select.query([])?;
         let mut blocks = Vec::new();
-        while let Some(row) = rows.next()? {
-            let number = row.get::<_, u32>(0)? as usize;
-            blocks.push(Block { number, now, rows: Rows::Stored { db, listings, version: row.get(1)? } });
+        for (number, version) in versions(db)? {
+            blocks.push(Block { number, now, rows: Rows::Stored { db, listings, version } });
+        }
+        Ok(blocks)
+    }
+
+    /// As [`Block::all`], but only the blocks whose summary is wanted.
+    pub fn wanted(
+        db: &'a Connection,
+        listings: &'a Listings,
+        now: Timestamp,
+        is_wanted: &dyn Fn(&Summary) -> bool,
+    ) -> Result<Vec<Block<'a>>, Error> {
+        let all = summaries(db, listings, now)?;
+        let mut blocks = Vec::new();
+        for block in all.iter().filter(|block| is_wanted(&block.summary)) {
+            let rows = Rows::Stored { db, listings, version: block.version };
+            blocks.push(Block { number: block.number, now, rows });
         }
         Ok(blocks)
     }
@@ -185,6 +213,30 @@ impl<'a> Block<'a> {
         let part = read()?;
         Ok(listings.parts.keep(key, version, size_of::<T>() + part.bytes(), part))
     }
+}
+
+/// Returns the number and the version of each block.
+fn versions(db: &Connection) -> rusqlite::Result<Vec<(usize, i64)>> {
+    let mut select = db.prepare_cached("SELECT block, version FROM catalog_blocks ORDER BY block")?;
+    select.query_map([], |row| Ok((row.get::<_, u32>(0)? as usize, row.get::<_, i64>(1)?)))?.collect()
+}
+
+fn summaries(db: &Connection, listings: &Listings, now: Timestamp) -> Result<Arc<Vec<Summarized>>, Error> {
+    let mut select = db.prepare_cached("SELECT version FROM catalog_blocks_version")?;
+    let version_of_all: i64 = select.query_one([], |row| row.get(0))?;
+    let key = (0, PartKey::Summaries);
+    if let Some(all) = listings.parts.find::<Vec<Summarized>>(&key, version_of_all) {
+        return Ok(all);
+    }
+    let mut all = Vec::new();
+    let mut bytes = 0;
+    for (number, version) in versions(db)? {
+        let block = Block { number, now, rows: Rows::Stored { db, listings, version } };
+        let summary = block.products()?.summary.clone();
+        bytes += size_of::<Summarized>() + summary.labels.bytes();
+        all.push(Summarized { number, version, summary });
+    }
+    Ok(listings.parts.keep(key, version_of_all, bytes, all))
 }
 
 fn stored_rows(db: &Connection, block: usize) -> rusqlite::Result<Vec<Listing>> {

@@ -3,6 +3,7 @@
 //!
 //! A result depends only on the state, the query and the time. It never depends on a `rowid`, which differs between nodes.
 
+mod bloom;
 pub(crate) mod card;
 mod collection;
 mod compounds;
@@ -92,7 +93,10 @@ pub fn search(
     let skipped = limit.saturating_mul(query.page.unwrap_or(1).saturating_sub(1) as usize);
     let end = skipped.saturating_add(limit);
 
-    let mut blocks = Block::all(db, listings, now)?;
+    let mut blocks = match &selection.collection {
+        Some(collection) => collection.blocks(db, listings, now)?,
+        None => Block::all(db, listings, now)?,
+    };
     // The page is then often complete after the first block.
     if order.prefers_newer() {
         blocks.reverse();

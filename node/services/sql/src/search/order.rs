@@ -147,7 +147,8 @@ impl Order<'_> {
             SearchSort::Manual => UNPLACED,
         };
         let tier = if self.sort == SearchSort::Relevance { CODE_TIER } else { stock_tier(has_stock) };
-        Rank { tier, value, id: self.directed(products.lowest_id).min(self.directed(products.highest_id)) }
+        let summary = &products.summary;
+        Rank { tier, value, id: self.directed(summary.lowest_id).min(self.directed(summary.highest_id)) }
     }
 
     fn sold(&self, sales_key: i64) -> i64 {

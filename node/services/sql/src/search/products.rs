@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use memchr::memmem;
 
+use super::bloom::BloomFilter;
 use super::card::PriceList;
 use super::listings::{Block, Part};
 use super::mask::{self, Mask, bit};
@@ -20,12 +21,19 @@ pub(super) struct Products {
     pub in_stock: Vec<Mask>,
     /// By place. An empty place repeats the next product.
     pub heads: Vec<Head>,
-    pub lowest_id: u128,
-    pub highest_id: u128,
+    pub summary: Summary,
     /// The products of each tag, vendor and category, in the order of their keys.
     pub labels: Vec<(u64, Mask)>,
     /// The folded titles.
     titles: Vec<u8>,
+}
+
+/// Enough of a block to rule out most products and labels that it lacks.
+#[derive(Clone, Default)]
+pub(super) struct Summary {
+    pub lowest_id: u128,
+    pub highest_id: u128,
+    pub labels: BloomFilter,
 }
 
 #[derive(Clone, Copy)]
@@ -61,14 +69,20 @@ impl Products {
             }
         })?;
         products.in_stock.resize(products.variants.len(), 0);
-        products.lowest_id = products.heads.iter().map(|head| head.id).min().unwrap_or(0);
-        products.highest_id = products.heads.iter().map(|head| head.id).max().unwrap_or(0);
+        products.summary = Summary {
+            lowest_id: products.heads.iter().map(|head| head.id).min().unwrap_or(0),
+            highest_id: products.heads.iter().map(|head| head.id).max().unwrap_or(0),
+            labels: BloomFilter::of(&Vec::from_iter(labels.keys().copied())),
+        };
         products.labels = Vec::from_iter(labels);
         Ok(products)
     }
 
     /// Returns the products that have a tag, a vendor or a category.
     pub fn labelled(&self, key: u64) -> Mask {
+        if !self.summary.labels.may_have(key) {
+            return 0;
+        }
         self.labels.binary_search_by_key(&key, |(key, _)| *key).map_or(0, |at| self.labels[at].1)
     }
 
@@ -88,6 +102,7 @@ impl Part for Products {
         (self.variants.capacity() + self.in_stock.capacity()) * size_of::<Mask>()
             + self.heads.capacity() * size_of::<Head>()
             + self.labels.capacity() * size_of::<(u64, Mask)>()
+            + self.summary.labels.bytes()
             + self.titles.capacity()
     }
 }

@@ -584,6 +584,27 @@ fn collect(bench: &mut Bench, slug: &str, mut details: Value) {
 }
 
 #[tokio::test]
+async fn the_search_of_a_collection_skips_the_blocks_without_its_products() {
+    let mut bench = shop(json!([{"title": "Lamp", "tags": ["light"]}, {"title": "Rug"}, {"title": "Sofa"}]));
+    collect(&mut bench, "lights", json!({"conditions": [{"tag": "light"}]}));
+    collect(&mut bench, "picked", json!({"products": ["rug"]}));
+    bench.catch_up().await;
+    let db = crate::testing::connect(&bench.model.shared.file());
+    db.execute_batch("UPDATE catalog_listings SET product = product * 128").unwrap();
+    let listings = bench.model.listings();
+    for slug in ["lights", "picked"] {
+        let view = bench.desk.harness.view();
+        let outline = Outline::read(&view).unwrap();
+        let collection = Collection::read(&view, &outline, &slug.parse().unwrap()).unwrap().unwrap();
+        assert_eq!(collection.blocks(&db, &listings, bench.desk.harness.now()).unwrap().len(), 1, "{slug}");
+    }
+    check(&bench, &[("collection=lights", "Lamp"), ("collection=picked", "Rug")]).await;
+
+    add(&mut bench, json!({"title": "Torch", "tags": ["light"]}));
+    check(&bench, &[("collection=lights&sort=created_at", "Lamp, Torch")]).await;
+}
+
+#[tokio::test]
 async fn a_collection_has_its_own_products_and_those_of_its_descendants() {
     let mut bench = clothes();
     collect(&mut bench, "wear", json!({"products": ["jeans", "shirt"]}));
