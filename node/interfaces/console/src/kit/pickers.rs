@@ -2,13 +2,15 @@
 
 use serde::Serialize;
 use serde_json::json;
-use shop::catalog::{Slug, category};
+use shop::catalog::{Categories, Category, Slug, category};
+use shop::derived::Derived;
+use shop::pagination::{Found, MAX_LIMIT};
 use shop::storefront::{Pages, blogs, pages};
 use shop::user::Scope;
 use shopnode_api_types::storefront::ContentPageSummary;
 use shopnode_gateway::{App, Problem};
 use shopnode_theme::blog_title;
-use storage::{Fault, Read, Span, View};
+use storage::{Fault, Read, ReadBytes, Span, View};
 
 use super::page::{Page, Screen};
 
@@ -26,25 +28,80 @@ pub(super) struct Matches {
     has_more: bool,
 }
 
+struct Title {
+    text: String,
+    lower_case: String,
+}
+
+/// All collections, by slug. A shop may have thousands, so a search neither decodes nor copies them.
+struct CollectionTitles(Vec<CollectionTitle>);
+
+struct CollectionTitle {
+    slug: Slug,
+    path: String,
+    title: Title,
+}
+
 impl Words {
     pub fn of(typed: &str) -> Words {
         Words(typed.split_whitespace().map(str::to_lowercase).collect())
     }
 
     /// Returns whether each word is in the slug or path, or in the title.
-    pub fn are_in(&self, value: &str, title: &str) -> bool {
-        let title = title.to_lowercase();
-        self.0.iter().all(|word| value.contains(word.as_str()) || title.contains(word.as_str()))
+    fn are_in(&self, value: &str, title: &Title) -> bool {
+        self.0.iter().all(|word| value.contains(word.as_str()) || title.lower_case.contains(word.as_str()))
+    }
+
+    fn has(&self, value: &str) -> bool {
+        self.0.iter().any(|word| word.as_str() == value)
     }
 
     /// An exact value comes first, and then the shortest titles, so that no match can hide behind longer ones.
-    fn best(&self, mut rows: Vec<(String, String)>) -> Matches {
+    fn best(&self, mut rows: Vec<(&str, &Title)>) -> Matches {
         rows.retain(|(value, title)| self.are_in(value, title));
-        rows.sort_by_key(|(value, title)| (!self.0.contains(value), title.len()));
+        rows.sort_by_key(|(value, title)| (!self.has(value), title.text.len()));
         let has_more = rows.len() > MAX_FOUND;
         rows.truncate(MAX_FOUND);
+        let rows = rows.into_iter().map(|(value, title)| (value.to_owned(), title.text.clone())).collect();
         Matches { rows, has_more }
     }
+}
+
+impl Title {
+    fn of(text: String) -> Title {
+        Title { lower_case: text.to_lowercase(), text }
+    }
+}
+
+impl Derived for CollectionTitles {
+    type Source = Categories;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut all = Vec::new();
+        for entry in read.scan::<Categories>(Span::all()) {
+            let (slug, collection) = entry?;
+            let path = format!("/collections/{}", slug.as_str());
+            all.push(CollectionTitle { slug, path, title: Title::of(collection.title) });
+        }
+        Ok(Self(all))
+    }
+}
+
+/// Returns a page of the collections that have the words, by slug.
+pub fn matching_collections(
+    app: &App,
+    view: &View<'_>,
+    words: &Words,
+    after: Option<&Slug>,
+) -> Result<Found<(Slug, Category), Slug>, Fault> {
+    let all = app.derived.get::<CollectionTitles>(view)?;
+    let first = after.map_or(0, |after| all.0.partition_point(|it| it.slug <= *after));
+    let matches = all.0.iter().skip(first).filter(|it| words.are_in(it.slug.as_str(), &it.title));
+    let records = matches.filter_map(|it| {
+        let read = category(view, &it.slug).transpose()?;
+        Some(read.map(|collection| (it.slug.clone(), collection)))
+    });
+    Found::of(records, MAX_LIMIT)
 }
 
 /// Returns the slugs and titles of the collections, by title, or `None` if they are too many to list.
@@ -54,11 +111,11 @@ pub async fn listed_collections(page: &Page) -> Result<Option<Vec<(Slug, String)
     }
     let app = page.call.app.clone();
     let read = page.call.read(move |view| {
-        let outline = app.outline.get(view)?;
-        if outline.titles.len() > MAX_LISTED {
+        let titles = app.derived.get::<CollectionTitles>(view)?;
+        if titles.0.len() > MAX_LISTED {
             return Ok(None);
         }
-        let mut all = outline.titles.clone();
+        let mut all = Vec::from_iter(titles.0.iter().map(|it| (it.slug.clone(), it.title.text.clone())));
         all.sort_by_cached_key(|(_, title)| title.to_lowercase());
         Ok(Some(all))
     });
@@ -81,8 +138,7 @@ pub(super) fn find_collections(page: &Page, typed: &str) -> Result<Matches, Prob
         return Ok(Matches::default());
     }
     let app = &page.call.app;
-    let all = app.read_now(|view| Ok(collections(app, view, "")?))?.value;
-    Ok(Words::of(typed).best(all))
+    Ok(app.read_now(|view| Ok(best_collections(app, view, &Words::of(typed))?))?.value)
 }
 
 /// Returns the slug itself if no collection has it, or the member may not see it.
@@ -100,31 +156,41 @@ pub(super) async fn suggest(page: Page) -> Result<Screen, Problem> {
     let kind = page.parameter("kind").unwrap_or_default().to_owned();
     let app = page.call.app.clone();
     let read = page.call.read(move |view| {
-        let all = match kind.as_str() {
-            "collections" => collections(&app, view, "")?,
-            "pages" => Vec::from_iter(summaries(view)?.into_iter().map(|it| (it.slug.to_string(), it.title))),
-            _ => links(&app, view)?,
+        let found = match kind.as_str() {
+            "collections" => best_collections(&app, view, &words)?,
+            "pages" => best_pages(view, &words)?,
+            _ => best_links(&app, view, &words)?,
         };
-        Ok(words.best(all))
+        Ok(found)
     });
     let found = read.await?.value;
     Ok(page.show("suggestions.html", json!({"found": found})))
 }
 
-/// Returns the slug and the title of each collection. `start` is put before each slug.
-fn collections(app: &App, view: &View<'_>, start: &str) -> Result<Vec<(String, String)>, Fault> {
-    let outline = app.outline.get(view)?;
-    Ok(outline.titles.iter().map(|(slug, title)| ([start, slug.as_str()].concat(), title.clone())).collect())
+fn best_collections(app: &App, view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
+    let all = app.derived.get::<CollectionTitles>(view)?;
+    Ok(words.best(all.0.iter().map(|it| (it.slug.as_str(), &it.title)).collect()))
+}
+
+fn best_pages(view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
+    let all =
+        Vec::from_iter(summaries(view)?.into_iter().map(|it| (it.slug.to_string(), Title::of(it.title))));
+    Ok(words.best(all.iter().map(|(slug, title)| (slug.as_str(), title)).collect()))
+}
+
+fn best_links(app: &App, view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
+    let mut others = Vec::<(String, Title)>::new();
+    others.extend(blogs(view)?.iter().map(|blog| (format!("/blogs/{blog}"), Title::of(blog_title(blog)))));
+    others.extend(
+        summaries(view)?.into_iter().filter(|it| !it.hidden).map(|it| (it.path, Title::of(it.title))),
+    );
+    let collections = app.derived.get::<CollectionTitles>(view)?;
+    let mut all = Vec::from_iter(collections.0.iter().map(|it| (it.path.as_str(), &it.title)));
+    all.extend(others.iter().map(|(path, title)| (path.as_str(), title)));
+    Ok(words.best(all))
 }
 
 fn summaries(view: &View<'_>) -> Result<Vec<ContentPageSummary>, Fault> {
     let all = view.scan::<Pages>(Span::all());
     all.map(|entry| entry.map(|(slug, content)| ContentPageSummary::of(slug, content))).collect()
-}
-
-fn links(app: &App, view: &View<'_>) -> Result<Vec<(String, String)>, Fault> {
-    let mut all = collections(app, view, "/collections/")?;
-    all.extend(blogs(view)?.iter().map(|blog| (format!("/blogs/{blog}"), blog_title(blog))));
-    all.extend(summaries(view)?.into_iter().filter(|it| !it.hidden).map(|it| (it.path, it.title)));
-    Ok(all)
 }

@@ -2,9 +2,8 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::catalog::{self, Categories, DeleteCategory, ProductsByCategory, Slug, category};
+use shop::catalog::{self, DeleteCategory, ProductsByCategory, Slug, category};
 use shop::ids::ProductId;
-use shop::pagination::Found;
 use shop::pricing::promotion::references::Exclusions;
 use shop::{Code, Outcome, detail};
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductsQuery, SearchQuery};
@@ -19,7 +18,7 @@ use storage::{Read, Span};
 use super::images::Uploads;
 use super::{MAX_SHOWN, arranged, choices, conditions, put, strings, window, wrong};
 use crate::history;
-use crate::kit::{Form, Page, Screen, Words, done, keyed};
+use crate::kit::{Form, Page, Screen, Words, done, keyed, matching_collections};
 
 /// How many products a search offers, and how many stand for a collection.
 const EXAMPLES: u16 = 8;
@@ -28,13 +27,10 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
     let found = async {
         let (after, _) = page.query::<CategoriesQuery>(&["q"])?.read()?;
         let words = Words::of(page.parameter("q").unwrap_or_default());
+        let app = page.call.app.clone();
         let read = page.call.read(move |view| {
-            let all = view.scan::<Categories>(after.as_ref().map_or_else(Span::all, Span::after));
-            let matches = all.filter(|entry| match entry {
-                Ok((slug, category)) => words.are_in(slug.as_str(), &category.title),
-                Err(_) => true,
-            });
-            Ok(shopnode_api_types::Page::of(Found::of(matches, 100)?, |(slug, category)| {
+            let matches = matching_collections(&app, view, &words, after.as_ref())?;
+            Ok(shopnode_api_types::Page::of(matches, |(slug, category)| {
                 let details = &category.details;
                 json!({
                     "slug": slug, "title": category.title, "image": details.image, "parent": details.parent,
