@@ -13,8 +13,6 @@ use crate::replay::is_stand_in;
 
 #[derive(Debug)]
 pub struct Outline {
-    /// All categories, by slug.
-    pub titles: Vec<(Slug, String)>,
     pub tree: Tree<()>,
     /// The collections that the storefront lists, by parent, each with its position.
     listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>>,
@@ -41,19 +39,17 @@ impl Derived for Outline {
 impl Outline {
     /// Reads every category.
     pub fn read(read: &dyn ReadBytes) -> Result<Self, Fault> {
-        let mut titles = Vec::new();
         let mut listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>> = BTreeMap::new();
         for entry in read.scan::<Categories>(Span::all()) {
-            let (slug, Category { title, details, .. }) = entry?;
+            let (slug, Category { details, .. }) = entry?;
             if !is_stand_in(&slug, &details) {
-                listed.entry(details.parent.clone()).or_default().push((details.position, slug.clone()));
+                listed.entry(details.parent.clone()).or_default().push((details.position, slug));
             }
-            titles.push((slug, title));
         }
         for siblings in listed.values_mut() {
             siblings.sort();
         }
-        Ok(Self { titles, tree: Tree::read(read, |_| ())?, listed })
+        Ok(Self { tree: Tree::read(read, |_| ())?, listed })
     }
 
     /// Returns how many collections are listed below a parent, or at the top.
