@@ -36,10 +36,10 @@ pub const REQUEST_KEPT_MILLIS: u64 = 10 * 60 * 1_000;
 /// The maximum number of keys that one command may change below active version 8.
 pub const MAX_KEYS_PER_COMMAND: usize = 1_000;
 /// The maximum number of keys from active version 8 on.
-const MORE_KEYS_PER_COMMAND: usize = 5_000;
+const MAX_KEYS_SINCE_8: usize = 5_000;
 /// The maximum number of keys from active version 12 on: enough to give all variants of the largest product new SKUs, with
 /// their stock and their earlier prices.
-const MOST_KEYS_PER_COMMAND: usize = 20_000;
+const MAX_KEYS_SINCE_12: usize = 20_000;
 /// This many events of a product fit into one record, even with the longest SKUs.
 const EVENTS_PER_PART: usize = 1_000;
 
@@ -383,8 +383,8 @@ fn store_reply(
 fn check_size(tx: &Txn<'_>, active_version: u32) -> Result<(), Rejection> {
     let most = match active_version {
         ..MORE_KEYS_SINCE => MAX_KEYS_PER_COMMAND,
-        MORE_KEYS_SINCE..LARGE_PRODUCTS_SINCE => MORE_KEYS_PER_COMMAND,
-        LARGE_PRODUCTS_SINCE.. => MOST_KEYS_PER_COMMAND,
+        MORE_KEYS_SINCE..LARGE_PRODUCTS_SINCE => MAX_KEYS_SINCE_8,
+        LARGE_PRODUCTS_SINCE.. => MAX_KEYS_SINCE_12,
     };
     if tx.changed_keys() > most {
         let detail = format!("the command changes {} keys, but the maximum is {most}", tx.changed_keys());
