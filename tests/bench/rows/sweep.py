@@ -7,7 +7,7 @@ import re
 import statistics
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from harness import table
@@ -23,7 +23,8 @@ MIN_HITS_PERCENT = 95
 #: Below this, the orders' own CPU time and the timer hide a request's growth.
 NOISE_MS = 1.0
 HEADINGS = ["large ms", "usual ms", "growth", "more MB", "order delay", "longest order ms", ""]
-GLANCE_S, SECOND_LOOK_S, WRITE_TURNS, SHOWN = 0.25, 3.0, 3, 15
+GLANCE_S, SECOND_LOOK_S = 0.25, 3.0
+PAIRS, WRITE_TURNS, SHOWN = 3, 3, 15
 
 
 @dataclass
@@ -33,12 +34,17 @@ class Line:
     large: Cost
     #: The orders that arrived in the large shop meanwhile.
     orders: Sample
+    #: The 99th percentile of orders without the request.
+    alone_ms: float
     max_delay: int
     #: The factor by which the job itself is larger in the large shop.
     larger: float
 
     def growth(self) -> float:
         return self.large.cpu_ms / self.usual.cpu_ms / self.larger
+
+    def delay(self) -> float:
+        return known(self.orders["p99_ms"]) / self.alone_ms
 
     def excess_ms(self) -> float:
         return self.large.cpu_ms - self.usual.cpu_ms * self.larger * MAX_GROWTH
@@ -53,7 +59,7 @@ def run(bench: Bench) -> list[Figure]:
     drafts that they show are variants of the largest products. A write does the same job in both shops.
 
     One client repeats each request for a quarter of a second. A read that exceeds a bound is then repeated for three seconds, and those figures count.
-    *CPU ms* is the median of the node's CPU time from the request to its response; for a write, until the read model has the change. *Growth* is the
+    If it still delays orders, three such runs take turns with runs without it, and their median counts. *CPU ms* is the median of the node's CPU time from the request to its response; for a write, until the read model has the change. *Growth* is the
     large shop's time divided by the usual one's, and by the growth of the job: that of the response for exports, feeds and the largest products, and 10 for
     reports and searches that read all orders or log lines of a period. *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the client. The table has the worst lines by growth, by
     order delay and by memory, and the run prints all.
@@ -73,16 +79,16 @@ def run(bench: Bench) -> list[Figure]:
 def measure(bench: Bench, usual: FilledShop, large: FilledShop) -> list[Figure]:
     alone_ms = statistics.median(_orders_alone(large) for _ in range(bench.rounds))
     lines = []
-    for line in itertools.chain(_reads(bench, usual, large, alone_ms), _writes(bench, usual, large)):
-        print(_row(line, alone_ms), file=sys.stderr, flush=True)
+    for line in itertools.chain(_reads(bench, usual, large, alone_ms), _writes(bench, usual, large, alone_ms)):
+        print(_row(line), file=sys.stderr, flush=True)
         lines.append(line)
-    print("  ".join(HEADINGS), *(_row(line, alone_ms) for line in sorted(lines, key=Line.excess_ms, reverse=True)), sep="\n", file=sys.stderr)
+    print("  ".join(HEADINGS), *(_row(line) for line in sorted(lines, key=Line.excess_ms, reverse=True)), sep="\n", file=sys.stderr)
     bench.notes.append(f"{ROW}: {len(lines)} requests were measured. Without them, the 99th percentile of orders is {alone_ms:.2f} ms")
-    bench.notes += [f"FAILED: {ROW}: {line.name}: {fault}" for line in lines for fault in _faults(line, alone_ms)]
+    bench.notes += [f"FAILED: {ROW}: {line.name}: {fault}" for line in lines for fault in _faults(line)]
     worst = [*sorted(lines, key=Line.excess_ms, reverse=True)[:SHOWN],
-             *sorted(lines, key=lambda line: known(line.orders["p99_ms"]) / line.max_delay, reverse=True)[:SHOWN // 2],
+             *sorted(lines, key=lambda line: line.delay() / line.max_delay, reverse=True)[:SHOWN // 2],
              *sorted(lines, key=lambda line: line.large.more_mb, reverse=True)[:SHOWN // 3]]
-    return [_figure(line, alone_ms) for line in {line.name: line for line in worst}.values()]
+    return [_figure(line) for line in {line.name: line for line in worst}.values()]
 
 
 def _hits(bench: Bench, shop: FilledShop) -> Figure:
@@ -102,11 +108,11 @@ def _orders_alone(shop: FilledShop) -> float:
     return known(orders["p99_ms"])
 
 
-def _faults(line: Line, alone_ms: float) -> Iterator[str]:
+def _faults(line: Line) -> Iterator[str]:
     if line.excess_ms() > NOISE_MS:
         yield f"grows {line.growth():.1f} times"
-    if (delay := known(line.orders["p99_ms"]) / alone_ms) > line.max_delay:
-        yield f"delays orders {delay:.1f} times"
+    if line.delay() > line.max_delay:
+        yield f"delays orders {line.delay():.1f} times"
 
 
 def _reads(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) -> Iterator[Line]:
@@ -117,9 +123,19 @@ def _reads(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) 
             # The status 405 is that of a route which takes only a form.
             if usual.api.send("GET", target.format_map(usual.samples)).status != 405:
                 lengths = [len(shop.api.get(target.format_map(shop.samples))) for shop in (usual, large)]
-                larger = _larger(target, *lengths)
-                line = _read(target, usual, large, larger, GLANCE_S)
-                yield _read(target, usual, large, larger, SECOND_LOOK_S) if any(_faults(line, alone_ms)) else line
+                yield _confirmed(functools.partial(_read, target, usual, large, _larger(target, *lengths)), large, alone_ms)
+
+
+def _confirmed(read: Callable[[float, float], Line], large: FilledShop, alone_ms: float) -> Line:
+    """Measures a read, and for longer while it exceeds a bound."""
+    line = read(GLANCE_S, alone_ms)
+    if any(_faults(line)):
+        line = read(SECOND_LOOK_S, alone_ms)
+    if line.delay() <= line.max_delay:
+        return line
+    # The node's own work, such as merging files, also delays orders, so the baseline must be of the same minute.
+    pairs = [read(SECOND_LOOK_S, _orders_alone(large)) for _ in range(PAIRS)]
+    return sorted(pairs, key=Line.delay)[PAIRS // 2]
 
 
 def _larger(target: str, usual_bytes: int, large_bytes: int) -> float:
@@ -137,7 +153,7 @@ def _noting_failure(bench: Bench, name: str) -> Iterator[None]:
         bench.notes.append(f"FAILED: {ROW}: {name}: {error}")
 
 
-def _read(target: str, usual: FilledShop, large: FilledShop, larger: float, seconds: float) -> Line:
+def _read(target: str, usual: FilledShop, large: FilledShop, larger: float, seconds: float, alone_ms: float) -> Line:
     def turns(shop: FilledShop, seconds: float) -> Iterator[writes.Action]:
         shop.api.disconnect()
         return repeated(functools.partial(shop.api.get, target.format_map(shop.samples)), seconds)
@@ -148,15 +164,15 @@ def _read(target: str, usual: FilledShop, large: FilledShop, larger: float, seco
     with orders_arrive(large) as orders:
         in_large = cost(large, turns(large, seconds))
     usual.api.disconnect()
-    return Line(target, in_usual, in_large, orders, MAX_DELAY_BY_READ, larger)
+    return Line(target, in_usual, in_large, orders, alone_ms, MAX_DELAY_BY_READ, larger)
 
 
-def _writes(bench: Bench, usual: FilledShop, large: FilledShop) -> Iterator[Line]:
+def _writes(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) -> Iterator[Line]:
     for write in writes.WRITES:
         if re.search(bench.matching, write.name):
             with _noting_failure(bench, write.name):
                 in_usual, _ = _write(write, usual)
-                yield Line(write.name, in_usual, *_write(write, large), MAX_DELAY_BY_WRITE, write.larger)
+                yield Line(write.name, in_usual, *_write(write, large), alone_ms, MAX_DELAY_BY_WRITE, write.larger)
 
 
 def _write(write: writes.Write, shop: FilledShop) -> tuple[Cost, Sample]:
@@ -171,14 +187,14 @@ def _write(write: writes.Write, shop: FilledShop) -> tuple[Cost, Sample]:
         return cost(shop, iter(actions)), orders
 
 
-def _further(line: Line, alone_ms: float) -> dict[str, float | None]:
+def _further(line: Line) -> dict[str, float | None]:
     return {"usual ms": line.usual.cpu_ms, "growth": line.growth(), "more MB": line.large.more_mb,
-            "order delay": known(line.orders["p99_ms"]) / alone_ms, "longest order ms": line.orders["max_ms"]}
+            "order delay": line.delay(), "longest order ms": line.orders["max_ms"]}
 
 
-def _figure(line: Line, alone_ms: float) -> Figure:
+def _figure(line: Line) -> Figure:
     subject = f"`{line.name}`" if line.name.startswith("/") else line.name
-    return {**_bare(subject, "cpu_ms"), "cpu_ms": line.large.cpu_ms, "further": _further(line, alone_ms)}
+    return {**_bare(subject, "cpu_ms"), "cpu_ms": line.large.cpu_ms, "further": _further(line)}
 
 
 def _bare(subject: str, measure: Measure) -> Figure:
@@ -186,6 +202,6 @@ def _bare(subject: str, measure: Measure) -> Figure:
             "more_is_better": measure == "found"}
 
 
-def _row(line: Line, alone_ms: float) -> str:
-    cells = [*map(table.number, [line.large.cpu_ms, *_further(line, alone_ms).values()]), line.name]
+def _row(line: Line) -> str:
+    cells = [*map(table.number, [line.large.cpu_ms, *_further(line).values()]), line.name]
     return "  ".join(cell.rjust(len(heading)) for cell, heading in zip(cells, HEADINGS))
