@@ -1,7 +1,7 @@
 //! Changes many products or variants with one request.
 
 use shop::Code;
-use shop::catalog::{self, EditVariants, SaveProduct, category, product};
+use shop::catalog::{self, EditVariants, SaveProduct, UpdateProduct, category, product};
 use shop::ids::ProductId;
 use shopnode_api_types::catalog::{MAX_CHANGED_VALUES, ProductChanged, ProductChanges, VariantChanges};
 use shopnode_api_types::{Checks, Reference, item};
@@ -64,10 +64,8 @@ async fn change_one(
     if current.has(&content) {
         return Ok(None);
     }
-    let replaces = Some((id, current.revision));
-    let command =
-        SaveProduct { replaces, content, stock: Vec::new(), renamed: Vec::new(), unchanged: Vec::new() }
-            .into_command(Some(&current), call.app.health.active_version());
+    let command = SaveProduct::from(UpdateProduct { id, if_revision: current.revision, content })
+        .into_command(Some(&current), call.app.health.active_version());
     let index = call.execute_further(command).await?.index;
     // The next read on this node must see the change.
     call.read_after(index, |_| Ok(())).await?;

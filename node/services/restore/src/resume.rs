@@ -1,6 +1,7 @@
 //! The first commands of a restored shop.
 
 use anyhow::Result;
+use shop::catalog::SaveProduct;
 use shop::invoice::{self, InvoiceSettings, Invoicing, IssueOn, UpdateInvoiceSettings};
 use shop::{Code, Command, Outcome, Timestamp, oauth, payment, staff, storefront, user, webhook};
 use shopnode_base::clock::SystemClock;
@@ -28,7 +29,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
         if at.millis() > 0 && !command.properties().erases && narrowed.as_ref() != Some(&command) {
             later.report.count(Section::Changes, summary, 1);
         }
-        let Some(mut command) = narrowed else { continue };
+        let Some(command) = narrowed else { continue };
         if is_rehearsal && adds_secret(&command) {
             continue;
         }
@@ -38,6 +39,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             let key = user::api_key(&state(), revoke.id)?;
             has_revoked_admin |= key.is_some_and(|key| key.client.is_none());
         }
+        let mut command = shortened(command, &state(), replica.host.active_version())?;
         let result = loop {
             match (replica.proposer.run_offline(command.clone()).await?.result, &mut command) {
                 (
@@ -62,6 +64,17 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
         }
     }
     Ok(has_revoked_admin)
+}
+
+/// Leaves out the unchanged variants of a large product. It may not fit into a log entry, and that would fail the whole restore.
+fn shortened(command: Command, state: &View<'_>, active_version: u32) -> Result<Command, Fault> {
+    match command {
+        Command::Catalog(shop::catalog::Command::UpdateProduct(update)) => {
+            let current = shop::catalog::product(state, update.id)?;
+            Ok(SaveProduct::from(update).into_command(current.as_ref(), active_version))
+        }
+        other => Ok(other),
+    }
 }
 
 /// Returns whether a command would let one of the real shop's keys into a rehearsal.
@@ -223,8 +236,30 @@ fn next_prefix(prefix: &str, mark: SeriesMark) -> String {
 
 #[cfg(test)]
 mod tests {
+    use shop::VERSIONS;
+    use shop::catalog::fixtures::{create, with_variants};
+    use shop::catalog::{self, Content, Status, UpdateProduct};
+    use shop::testing::Harness;
+
     use super::SeriesMark::{Count, Time};
-    use super::{Timestamp, next_prefix};
+    use super::{Timestamp, next_prefix, shortened};
+
+    #[test]
+    fn a_large_product_is_hidden_without_sending_its_variants() {
+        let mut harness = Harness::new();
+        harness.active_version = VERSIONS.most;
+        let mut content = with_variants(200);
+        for variant in &mut content.variants {
+            variant.options[0] += &"x".repeat(1_000);
+        }
+        let (id, product) = create(&mut harness, content);
+        let content = Content { status: Status::Draft, ..product.content() };
+        let hide = UpdateProduct { id, if_revision: product.revision, content: content.clone() };
+        let command = shortened(hide.into(), &harness.view(), VERSIONS.most).unwrap();
+        assert!(storage::encode(&command).unwrap().len() < 5_000);
+        harness.ok(command);
+        assert!(catalog::product(&harness.view(), id).unwrap().unwrap().has(&content));
+    }
 
     #[test]
     fn every_restore_gives_another_prefix_that_fits() {

@@ -30,6 +30,13 @@ pub struct SaveProduct {
     pub unchanged: Vec<(usize, Sku)>,
 }
 
+impl From<UpdateProduct> for SaveProduct {
+    fn from(UpdateProduct { id, if_revision, content }: UpdateProduct) -> Self {
+        let replaces = Some((id, if_revision));
+        Self { replaces, content, stock: Vec::new(), renamed: Vec::new(), unchanged: Vec::new() }
+    }
+}
+
 impl SaveProduct {
     /// Returns the simplest command with this effect. `current` is the product that it replaces.
     ///
