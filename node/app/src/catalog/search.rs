@@ -1,7 +1,7 @@
 //! Searches and browses the published catalogue.
 
 use shop::Code;
-use shop::catalog::{Product, Status, fields, product};
+use shop::catalog::{Outline, Product, Status, fields, product};
 use shop::inventory::queries::is_orderable;
 use shop::settings::{Hidden, settings};
 use shop::storefront::storefront;
@@ -46,7 +46,7 @@ pub async fn watch_products(
     if let Some(slug) = query.collection.clone() {
         let app = call.app.clone();
         let found = call.app.read_local(move |view| {
-            let outline = app.outline.get(view)?;
+            let outline = app.derived.get::<Outline>(view)?;
             let missing = || Problem::new(Code::NotFound, format!("there is no collection {slug}"));
             Collection::read(view, &outline, &slug)?.ok_or_else(missing)
         });

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::Serialize;
-use shop::catalog::{Category, Outline, OutlineCache, Slug, Translation, image_size};
+use shop::catalog::{Category, Outline, Slug, Translation, image_size};
+use shop::derived::DerivedCache;
 use shop::ids::OrderId;
 use shop::settings::{Hidden, Settings};
 use shop::storefront::{
@@ -241,10 +242,10 @@ impl Frame {
         mut self,
         view: &View<'_>,
         storefront: &StorefrontSettings,
-        cache: &OutlineCache,
+        cache: &DerivedCache,
     ) -> Result<Frame, Fault> {
         if storefront.menus.main.is_empty() {
-            let outline = cache.get(view)?;
+            let outline = cache.get::<Outline>(view)?;
             self.menu = self.collections_menu(view, &outline)?;
         }
         Ok(self)

@@ -51,7 +51,7 @@ pub use indexed::IndexedProduct;
 pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
 pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};
 pub use outcome::{Change, Outcome, Upserted};
-pub use outline::{Outline, OutlineCache};
+pub use outline::Outline;
 pub use private_file::{
     FILE_PIECE_BYTES, FileUpload, FileUploads, MAX_PRIVATE_FILE_BYTES, PrivateFile, PrivateFiles,
     file_checksum, file_pieces, file_upload, incomplete_files, part_missing, private_file,

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
 
-use storage::{Fault, Read, ReadBytes, Span, View};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use super::membership::Tree;
 use super::{Categories, Category, Slug};
-use crate::derived::{Derived, DerivedCache};
+use crate::derived::Derived;
 use crate::replay::is_stand_in;
 
 #[derive(Debug)]
@@ -16,16 +15,6 @@ pub struct Outline {
     pub tree: Tree<()>,
     /// The collections that the storefront lists, by parent, each with its position.
     listed: BTreeMap<Option<Slug>, Vec<(i32, Slug)>>,
-}
-
-/// The outlines that were read last.
-#[derive(Debug, Default)]
-pub struct OutlineCache(DerivedCache);
-
-impl OutlineCache {
-    pub fn get(&self, view: &View<'_>) -> Result<Arc<Outline>, Fault> {
-        self.0.get(view)
-    }
 }
 
 impl Derived for Outline {
@@ -79,9 +68,10 @@ mod tests {
 
     use storage::Scope;
 
-    use super::OutlineCache;
+    use super::Outline;
     use crate::catalog::fixtures::{create, tea};
     use crate::catalog::{CategoryDetails, CreateCategory};
+    use crate::derived::DerivedCache;
     use crate::testing::{Harness, STORE};
     use crate::version::VERSIONS;
 
@@ -94,16 +84,16 @@ mod tests {
     fn the_outline_is_read_again_only_when_a_category_changes() {
         let mut harness = Harness::new();
         harness.active_version = VERSIONS.most;
-        let cache = OutlineCache::default();
+        let cache = DerivedCache::default();
         add(&mut harness, "tea", 0);
-        let first = cache.get(&harness.view()).unwrap();
+        let first = cache.get::<Outline>(&harness.view()).unwrap();
         create(&mut harness, tea("green", "TEA-1"));
-        assert!(Arc::ptr_eq(&first, &cache.get(&harness.view()).unwrap()));
+        assert!(Arc::ptr_eq(&first, &cache.get::<Outline>(&harness.view()).unwrap()));
 
         add(&mut harness, "wine", -1);
         add(&mut harness, "cups", 0);
         let view = harness.view();
-        let later = cache.get(&view).unwrap().children(&view, None, 1..9).unwrap();
+        let later = cache.get::<Outline>(&view).unwrap().children(&view, None, 1..9).unwrap();
         assert_eq!(Vec::from_iter(later.iter().map(|(slug, _)| slug.as_str())), ["cups", "tea"]);
     }
 
@@ -111,12 +101,12 @@ mod tests {
     fn an_older_view_does_not_displace_the_outline() {
         let mut harness = Harness::new();
         harness.active_version = VERSIONS.most;
-        let cache = OutlineCache::default();
+        let cache = DerivedCache::default();
         let store = Arc::clone(&harness.store);
         let older = store.view().in_scope(Scope(STORE));
         add(&mut harness, "tea", 0);
-        let newer = cache.get(&harness.view()).unwrap();
-        assert_eq!(cache.get(&older).unwrap().count(None), 0);
-        assert!(Arc::ptr_eq(&newer, &cache.get(&harness.view()).unwrap()));
+        let newer = cache.get::<Outline>(&harness.view()).unwrap();
+        assert_eq!(cache.get::<Outline>(&older).unwrap().count(None), 0);
+        assert!(Arc::ptr_eq(&newer, &cache.get::<Outline>(&harness.view()).unwrap()));
     }
 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::response::Response;
-use shop::catalog::OutlineCache;
 use shop::command::Dedupe;
 use shop::derived::DerivedCache;
 use shop::ids::RequestId;
@@ -180,8 +179,7 @@ pub struct Shared {
     pub queue: Queue,
     /// The promotions, tax and shipping by which quotes are priced.
     pub rules: RulesCache,
-    pub outline: OutlineCache,
-    /// What queries derive from other whole tables.
+    /// What queries derive from whole tables.
     pub derived: DerivedCache,
     pub provider_cache: ProviderCache,
     pub themes: shopnode_theme::Themes,
@@ -225,7 +223,6 @@ impl App {
             overflow: Overflow::default(),
             queue: Queue::default(),
             rules: RulesCache::default(),
-            outline: OutlineCache::default(),
             derived: DerivedCache::default(),
             provider_cache: ProviderCache::default(),
             themes: shopnode_theme::Themes::default(),

@@ -26,7 +26,7 @@ fn shown(page: &Page, settings: &StorefrontSettings, language: Option<Language>)
     let app = &page.call.app;
     let read = app.read_now(|view| {
         let frame = Frame::read(view, &page.settings, settings, Locale { language, currency: None }, "")?;
-        Ok(frame.with_collections(view, settings, &app.outline)?.with_blogs(
+        Ok(frame.with_collections(view, settings, &app.derived)?.with_blogs(
             view,
             settings,
             app.clock.now(),

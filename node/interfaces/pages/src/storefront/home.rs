@@ -3,7 +3,7 @@
 use axum::response::Response;
 use http::Uri;
 use serde::Serialize;
-use shop::catalog::{Category, Slug};
+use shop::catalog::{Category, Outline, Slug};
 use shop::design::default_home;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
@@ -68,7 +68,7 @@ pub async fn collections(visit: Visit, call: Call, uri: Uri) -> Result<Response,
     let end = usize::from(number) * COLLECTIONS_PER_PAGE;
     let app = call.app.clone();
     let read = call.read(move |view| {
-        let outline = app.outline.get(view)?;
+        let outline = app.derived.get::<Outline>(view)?;
         Ok((outline.children(view, None, end - COLLECTIONS_PER_PAGE..end)?, outline.count(None)))
     });
     let (found, count) = read.await?.value;

@@ -1,6 +1,6 @@
 //! The value `page.sections` of the home page and of content pages.
 
-use shop::catalog::{Category, Slug, category};
+use shop::catalog::{Category, Outline, Slug, category};
 use shop::design::{BODY, Section, SettingValue};
 use shop::storefront::Link;
 use shopnode_api_types::Limit;
@@ -46,7 +46,7 @@ impl Sections {
                 } else {
                     let app = call.app.clone();
                     let found = call.read(move |view| match wanted.is_empty() {
-                        true => Ok(app.outline.get(view)?.children(view, None, 0..TILES)?),
+                        true => Ok(app.derived.get::<Outline>(view)?.children(view, None, 0..TILES)?),
                         false => Ok(existing(view, &wanted)?),
                     });
                     let tiles = tiles(visit, call, found.await?.value, &mut sections.shows).await?;

@@ -253,7 +253,7 @@ impl Visit {
                 let drafted = drafted.inspect(|design| design.write_to(&mut storefront.settings));
                 let design = drafted.map_or_else(|| live_design(view, &storefront.settings), Ok)?;
                 let frame = Frame::read(view, &settings, &storefront.settings, locale, &app.public_base)?
-                    .with_collections(view, &storefront.settings, &app.outline)?;
+                    .with_collections(view, &storefront.settings, &app.derived)?;
                 let frame =
                     frame.with_blogs(view, &storefront.settings, now)?.hiding(hidden, &storefront.settings);
                 shows.add(ARTICLES);
@@ -530,7 +530,7 @@ fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
         let locale = Locale { language: Some(language), currency: None };
         let settings = settings(view)?;
         let frame = Frame::read(view, &settings, &storefront, locale, &app.public_base)?
-            .with_collections(view, &storefront, &app.outline)?
+            .with_collections(view, &storefront, &app.derived)?
             .with_blogs(view, &storefront, app.clock.now())?
             .hiding(settings.hidden_from_public, &storefront);
         let frame = frame.with_design(view, &Theme::built_in(), &live_design(view, &storefront)?)?;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use shop::catalog::OutlineCache;
+use shop::derived::DerivedCache;
 use shop::design::live_design;
 use shop::email::{EmailSettings, email_settings, merchant_addresses, recipient_key};
 use shop::pricing::tax::TaxSystem;
@@ -29,7 +29,7 @@ pub struct Common {
     legal_texts: Vec<(Language, Vec<Block<String>>)>,
     /// The bodies of legal pages that were converted last, each with its lines.
     converted: Vec<(String, Vec<String>)>,
-    outline: OutlineCache,
+    derived: DerivedCache,
 }
 
 impl Common {
@@ -42,14 +42,14 @@ impl Common {
             frames: Vec::new(),
             legal_texts: Vec::new(),
             converted: Vec::new(),
-            outline: OutlineCache::default(),
+            derived: DerivedCache::default(),
         })
     }
 
     /// Keeps what an earlier copy has computed, and no change of the shop can outdate.
     pub fn after(self, earlier: Option<Self>) -> Self {
-        let Some(Self { converted, outline, .. }) = earlier else { return self };
-        Self { converted, outline, ..self }
+        let Some(Self { converted, derived, .. }) = earlier else { return self };
+        Self { converted, derived, ..self }
     }
 
     /// Returns the merchant's address that a notice names.
@@ -79,7 +79,7 @@ impl Common {
         let mut frame = Frame::read(view, &self.settings, &storefront, locale, base)?;
         // The built-in emails show no menu.
         if self.theme.number != 0 {
-            frame = frame.with_collections(view, &storefront, &self.outline)?;
+            frame = frame.with_collections(view, &storefront, &self.derived)?;
         }
         let mut frame = frame.with_design(view, &self.theme, &live_design(view, &storefront)?)?;
         let system = TaxSystem::of_shop(view, &storefront)?;

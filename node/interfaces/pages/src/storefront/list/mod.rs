@@ -10,7 +10,7 @@ use axum::response::Response;
 use http::Uri;
 use serde::Serialize;
 use shop::Code;
-use shop::catalog::{Slug, category};
+use shop::catalog::{Outline, Slug, category};
 use shop::pagination::MAX_LIMIT;
 use shop::settings::Hidden;
 use shopnode_api_types::Limit;
@@ -275,7 +275,7 @@ fn find_category(view: &View<'_>, slug: &str) -> Result<Option<(Slug, shop::cata
 
 /// Returns links to all subcollections. Without a parent, returns the first top-level collections and a link to the rest.
 fn children(visit: &Visit, view: &View<'_>, parent: Option<&Slug>) -> Result<Vec<MenuLink>, Fault> {
-    let outline = visit.app.outline.get(view)?;
+    let outline = visit.app.derived.get::<Outline>(view)?;
     let count = outline.count(parent);
     let most = if parent.is_some() { count } else { COLLECTIONS_PER_PAGE };
     let found = outline.children(view, parent, 0..most)?;
