@@ -1,16 +1,13 @@
 //! Reads what the rules of tax and shipping need to know about all variants.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
 use shop::catalog::{Sku, Skus, Slug};
-use shop::tables::SKUS;
+use shop::derived::Derived;
 use shopnode_gateway::{App, Problem};
-use storage::{Read, Span, TableDigest};
+use storage::{Fault, Read, ReadBytes, Span};
 
-/// The survey of the variants with this digest. Alerts ask every few seconds, and a catalogue can be large.
-static LAST_READ: Mutex<Option<(TableDigest, Survey)>> = Mutex::new(None);
-
+/// A node keeps it, because alerts ask every few seconds, and a catalogue can be large.
 #[derive(Clone, Default)]
 pub(crate) struct Survey {
     pub tax_categories: BTreeSet<Slug>,
@@ -20,15 +17,12 @@ pub(crate) struct Survey {
     pub weightless_count: u32,
 }
 
-pub(crate) async fn survey(app: &App) -> Result<Survey, Problem> {
-    let current = app.read_now(|view| Ok(view.digests().table(SKUS)))?.value;
-    let last = LAST_READ.lock().unwrap_or_else(PoisonError::into_inner).clone();
-    if let Some((_, survey)) = last.filter(|(digest, _)| *digest == current) {
-        return Ok(survey);
-    }
-    let read = app.read_local(|view| {
+impl Derived for Survey {
+    type Source = Skus;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
         let mut survey = Survey::default();
-        for entry in view.scan::<Skus>(Span::all()) {
+        for entry in read.scan::<Skus>(Span::all()) {
             let (sku, record) = entry?;
             if record.sellable && record.details.lacks_weight() {
                 survey.weightless.get_or_insert(sku);
@@ -36,9 +30,12 @@ pub(crate) async fn survey(app: &App) -> Result<Survey, Problem> {
             }
             survey.tax_categories.extend(record.details.tax_category);
         }
-        Ok((view.digests().table(SKUS), survey))
-    });
-    let (digest, survey) = read.await?.value;
-    *LAST_READ.lock().unwrap_or_else(PoisonError::into_inner) = Some((digest, survey.clone()));
-    Ok(survey)
+        Ok(survey)
+    }
+}
+
+pub(crate) async fn survey(app: &App) -> Result<Survey, Problem> {
+    let reader = app.clone();
+    let kept = app.read_local(move |view| Ok(reader.derived.get::<Survey>(view)?)).await?.value;
+    Ok(Survey::clone(&kept))
 }
