@@ -2,8 +2,8 @@
 //!
 //! The state decides what matches. The read model only names the candidates, so without it the whole table is read.
 
+use shop::Rejection;
 use shop::pagination::Found;
-use shop::{Code, Rejection};
 use shopnode_api_types::{Cursor, Limit, Page};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::Lane;
@@ -38,29 +38,31 @@ pub(crate) async fn filtered_page<T: Table<Key: Clone + Send>, R: Send + 'static
     criteria: Option<Criteria>,
     pick: impl Fn(&View<'_>, &T::Key, T::Value) -> Result<Option<R>, Fault> + Clone + Send + 'static,
 ) -> Result<ReadResult<Page<R>>, Problem> {
-    if let Some(criteria) = criteria {
-        match among_candidates::<T, R>(call, paging.clone(), criteria, pick.clone()).await {
-            Err(problem) if matches!(problem.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => {}
-            listed => return listed,
-        }
+    if let Some(criteria) = criteria
+        && let Some(listed) = among_candidates::<T, R>(call, paging.clone(), criteria, pick.clone()).await?
+    {
+        return Ok(listed);
     }
     call.read(move |view| Ok(among_all::<T, R>(view, paging, pick)?)).await
 }
 
+/// Returns `None` if the read model cannot answer.
 async fn among_candidates<T: Table<Key: Clone + Send>, R: Send + 'static>(
     call: &Call,
     paging: Paging<T::Key>,
     criteria: Criteria,
     pick: impl Fn(&View<'_>, &T::Key, T::Value) -> Result<Option<R>, Fault> + Clone + Send + 'static,
-) -> Result<ReadResult<Page<R>>, Problem> {
+) -> Result<Option<ReadResult<Page<R>>>, Problem> {
     let Paging { mut after, limit, direction } = paging;
     let mut call = call.clone();
     let mut picked = Vec::new();
     let mut index = u64::MAX;
     loop {
         let criteria = criteria.clone();
-        let found =
-            call.query(Lane::Quick, move |db| candidates(db, &criteria, after.as_ref(), direction)).await?;
+        let found = call
+            .try_query(Lane::Quick, move |db| candidates(db, &criteria, after.as_ref(), direction))
+            .await?;
+        let Some(found) = found else { return Ok(None) };
         let Found { items: keys, next } = found.value;
         index = index.min(found.index);
 
@@ -75,7 +77,7 @@ async fn among_candidates<T: Table<Key: Clone + Send>, R: Send + 'static>(
         let more = call.read_after(index, read).await?;
         picked.extend(more.value);
         if picked.len() > limit || next.is_none() {
-            return Ok(ReadResult { value: page(picked, limit)?, index });
+            return Ok(Some(ReadResult { value: page(picked, limit)?, index }));
         }
         after = next;
         call = call.local();
