@@ -1,7 +1,8 @@
-//! Compares the rows that a record has with those that it should have. A product can have tens of thousands.
+//! Compares the rows that a record or a table has with those that it should have. A product can have tens of thousands.
 
 use std::cmp::Ordering;
 
+use rusqlite::Connection;
 use rusqlite::types::Value;
 
 use crate::schema::Row;
@@ -30,6 +31,15 @@ impl<'a> Difference<'a> {
 /// Returns whether two lists have the same rows, in any order.
 pub(crate) fn are_same(one: &[Row], other: &[Row]) -> bool {
     one.len() == other.len() && Difference::of(one, other).is_empty()
+}
+
+/// Returns the number of rows that only one of two statements selects.
+pub(crate) fn count_differences(db: &Connection, stored: &str, expected: &str) -> rusqlite::Result<u64> {
+    let only = |one: &str, other: &str| {
+        format!("SELECT count(*) FROM (SELECT * FROM ({one}) EXCEPT SELECT * FROM ({other}))")
+    };
+    let select = format!("SELECT ({}) + ({})", only(stored, expected), only(expected, stored));
+    db.query_one(&select, [], |row| row.get(0))
 }
 
 fn without<'a>(rows: &'a [Row], others: &[Row]) -> Vec<&'a Row> {

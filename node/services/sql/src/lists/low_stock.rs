@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use rusqlite::Connection;
 
-use crate::difference::Difference;
+use crate::difference::{Difference, count_differences};
 use crate::schema::{Row, Table};
 use crate::search::derived::{number, text};
 
@@ -22,11 +22,7 @@ pub(super) fn fill(db: &Connection) -> rusqlite::Result<()> {
 
 /// Returns the number of missing and extra rows.
 pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
-    let stored = "SELECT product_id FROM admin_low_stock";
-    let select = format!(
-        "SELECT (SELECT count(*) FROM ({stored} EXCEPT {LOW})) + (SELECT count(*) FROM ({LOW} EXCEPT {stored}))"
-    );
-    db.query_one(&select, [], |row| row.get(0))
+    count_differences(db, "SELECT * FROM admin_low_stock", LOW)
 }
 
 /// What a batch of records may change.

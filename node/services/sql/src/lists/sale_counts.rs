@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rusqlite::{Connection, params};
 
 use super::sales::SALES;
+use crate::difference::count_differences;
 use crate::schema::{Row, Table};
 use crate::search::derived::{number, text};
 
@@ -25,11 +26,7 @@ pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
 
 /// Returns the number of missing and extra rows.
 pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
-    let stored = "SELECT * FROM admin_sale_counts";
-    let select = format!(
-        "SELECT (SELECT count(*) FROM ({stored} EXCEPT {COUNTED})) + (SELECT count(*) FROM ({COUNTED} EXCEPT {stored}))"
-    );
-    db.query_one(&select, [], |row| row.get(0))
+    count_differences(db, "SELECT * FROM admin_sale_counts", COUNTED)
 }
 
 /// How many products a batch of records adds to each sale.

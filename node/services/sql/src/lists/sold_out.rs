@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use rusqlite::Connection;
 
+use crate::difference::count_differences;
+
 pub(crate) const CREATE: &str =
     "CREATE TABLE admin_sold_out (product_id TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;";
 
@@ -29,9 +31,5 @@ pub(crate) fn update(db: &Connection, products: &BTreeSet<String>) -> rusqlite::
 
 /// Returns the number of missing and extra rows.
 pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
-    let stored = "SELECT product_id FROM admin_sold_out";
-    let select = format!(
-        "SELECT (SELECT count(*) FROM ({stored} EXCEPT {SOLD_OUT})) + (SELECT count(*) FROM ({SOLD_OUT} EXCEPT {stored}))"
-    );
-    db.query_one(&select, [], |row| row.get(0))
+    count_differences(db, "SELECT * FROM admin_sold_out", SOLD_OUT)
 }

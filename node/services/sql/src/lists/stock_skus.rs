@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use rusqlite::Connection;
 
-use crate::difference::Difference;
+use crate::difference::{Difference, count_differences};
 use crate::schema::{Row, Table};
 use crate::search::derived::text;
 
@@ -64,19 +64,9 @@ pub(super) fn fill(db: &Connection) -> rusqlite::Result<()> {
 
 /// Returns the number of missing and extra rows in both tables.
 pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
-    let expected = rows(ALL);
-    let mut count = 0;
-    for (stored, derived) in [
-        ("SELECT sku, is_in_use FROM admin_stock_skus", expected.as_str()),
-        ("SELECT rowid, sku FROM admin_stock_trigrams", "SELECT id, sku FROM admin_stock_skus"),
-    ] {
-        let select = format!(
-            "SELECT (SELECT count(*) FROM ({stored} EXCEPT {derived})) + (SELECT count(*) FROM ({derived} EXCEPT {stored}))"
-        );
-        let wrong: u64 = db.query_one(&select, [], |row| row.get(0))?;
-        count += wrong;
-    }
-    Ok(count)
+    let skus = count_differences(db, "SELECT sku, is_in_use FROM admin_stock_skus", &rows(ALL))?;
+    let indexed = "SELECT rowid, sku FROM admin_stock_trigrams";
+    Ok(skus + count_differences(db, indexed, "SELECT id, sku FROM admin_stock_skus")?)
 }
 
 /// What a batch of records may change.

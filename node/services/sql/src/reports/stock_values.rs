@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use rusqlite::Connection;
 
-use crate::difference::Difference;
+use crate::difference::{Difference, count_differences};
 use crate::schema::{Row, Table};
 use crate::search::derived::{number, text};
 
@@ -62,18 +62,8 @@ pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
 
 /// Returns the number of missing and extra rows in both tables.
 pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
-    let mut count = 0;
-    for (stored, derived) in [("stock_values", values(ALL)), ("stock_totals WHERE skus != 0", totals(ALL, 1))]
-    {
-        let stored = format!("SELECT * FROM {stored}");
-        for (one, other) in [(&stored, &derived), (&derived, &stored)] {
-            let select =
-                format!("SELECT count(*) FROM (SELECT * FROM ({one}) EXCEPT SELECT * FROM ({other}))");
-            let rows: u64 = db.query_one(&select, [], |row| row.get(0))?;
-            count += rows;
-        }
-    }
-    Ok(count)
+    let of_skus = count_differences(db, "SELECT * FROM stock_values", &values(ALL))?;
+    Ok(of_skus + count_differences(db, "SELECT * FROM stock_totals WHERE skus != 0", &totals(ALL, 1))?)
 }
 
 /// The SKUs whose value a batch of records may change.
