@@ -12,9 +12,8 @@ use storage::{Raw, Watch};
 use crate::difference::are_same;
 use crate::record::{self, Record, Statements};
 use crate::reports::daily;
-use crate::search::derived;
 use crate::tables::SOURCES;
-use crate::{Error, Lane, ReadModel, Replica, Snapshot, lists, schema};
+use crate::{Error, Lane, ReadModel, Replica, Snapshot, derived, schema};
 
 /// The memory for the keys that change during a check.
 const WATCH_BYTES: usize = 16 << 20;
@@ -183,9 +182,7 @@ impl Comparison<'_> {
                 self.note(strays, format!("{}: {strays} rows belong to no record", table.name));
             }
         }
-        let differences =
-            derived::differences(self.db)?.into_iter().chain(lists::derived::differences(self.db)?);
-        for (table, rows) in differences.filter(|(_, rows)| *rows > 0) {
+        for (table, rows) in derived::differences(self.db)?.into_iter().filter(|(_, rows)| *rows > 0) {
             self.note(
                 rows,
                 format!("{table}: {rows} rows differ from the tables that they are derived from"),

@@ -5,6 +5,7 @@
 pub mod books;
 pub mod check;
 mod checksums;
+mod derived;
 mod difference;
 mod error;
 pub mod export;

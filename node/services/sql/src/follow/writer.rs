@@ -10,15 +10,15 @@ use storage::Raw;
 
 use super::hashes;
 use super::position::Position;
+use crate::derived::{self, Changes};
 use crate::difference::Difference;
-use crate::lists::{self, sale_counts};
 use crate::record::{Record, Statements};
-use crate::reports::{daily, stock_values};
+use crate::reports::daily;
 use crate::schema::{self, Row, Table};
-use crate::search::derived::{self, Written};
+use crate::search::derived::Written;
 use crate::tables::lists::ADMIN_PRODUCT_WORDS;
 use crate::tables::{EXTRA, REVISION};
-use crate::{Error, checksums};
+use crate::{Error, checksums, search};
 
 /// For every connection that writes. `secure_delete` overwrites deleted content.
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA synchronous = NORMAL;";
@@ -44,15 +44,6 @@ pub(super) struct Writer {
 /// New rows for full-text tables, by table and `rowid`. FTS5 writes a segment whenever a `rowid` is lower than the last, so
 /// they are written together and in order.
 type FullText = BTreeMap<(&'static str, i64), (Vec<Row>, Age)>;
-
-/// What a batch changes in the tables that depend on several records.
-struct Changes {
-    search: derived::Changes,
-    lists: lists::derived::Changes,
-    stock: stock_values::Changes,
-    sales: sale_counts::Changes,
-    sums: Option<daily::Changes>,
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Age {
@@ -127,20 +118,18 @@ impl Writer {
     /// Completes and closes a new database.
     pub fn finish(self, position: &Position) -> Result<(), Error> {
         self.db.execute_batch(&EXTRA.concat())?;
-        lists::derived::fill(&self.db)?;
+        derived::fill(&self.db)?;
         self.complete(position)
     }
 
     /// As [`Writer::finish`], after [`Writer::load_for_search`].
     pub fn finish_for_search(self, position: &Position) -> Result<(), Error> {
         self.db.execute_batch(&EXTRA.concat())?;
+        search::derived::fill(&self.db)?;
         self.complete(position)
     }
 
     fn complete(self, position: &Position) -> Result<(), Error> {
-        derived::fill(&self.db)?;
-        stock_values::fill(&self.db)?;
-        sale_counts::fill(&self.db)?;
         // There is no journal yet, so a power cut could otherwise keep the position and lose rows.
         self.flush()?;
         let values = params![layout(), position.index, position.newest, position.digest];
@@ -205,13 +194,7 @@ impl Writer {
         // A new database gets its derived tables at the end.
         let mut changes = match age {
             Age::New => None,
-            Age::Stored => Some(Changes {
-                search: derived::Changes::default(),
-                lists: lists::derived::Changes::default(),
-                stock: stock_values::Changes::default(),
-                sales: sale_counts::Changes::default(),
-                sums: daily::Changes::new(&self.db)?,
-            }),
+            Age::Stored => Some(Changes::new(&self.db)?),
         };
         for (key, value) in records {
             let Some(record) = Record::of(key, value)? else { continue };
@@ -223,17 +206,7 @@ impl Writer {
             }
         }
         self.write_full_text(full_text, &mut changes)?;
-        let Some(Changes { search, lists, stock, sales, sums }) = changes else {
-            return Ok(Written::default());
-        };
-        let written = search.apply(&self.db)?;
-        lists.apply(&self.db)?;
-        stock.apply(&self.db)?;
-        sales.apply(&self.db)?;
-        if let Some(mut sums) = sums {
-            sums.apply(&self.db)?;
-        }
-        Ok(written)
+        changes.map_or_else(|| Ok(Written::default()), |changes| changes.apply(&self.db))
     }
 
     fn write_full_text(&self, full_text: FullText, changes: &mut Option<Changes>) -> Result<(), Error> {
@@ -241,9 +214,10 @@ impl Writer {
             let statements = &self.statements[table];
             let owner = [Value::Integer(rowid)];
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
-            replace(&self.db, statements, &owner, &stored, &Difference::of(&stored, &rows))?;
+            let difference = Difference::of(&stored, &rows);
+            replace(&self.db, statements, &owner, &stored, &difference)?;
             if let Some(changes) = changes {
-                changes.search.note(statements.table, &stored, &rows);
+                changes.note(statements.table, &stored, &rows, &difference)?;
             }
         }
         Ok(())
@@ -282,11 +256,7 @@ impl Writer {
                 rowid = Some(db.last_insert_rowid());
             }
             if let Some(changes) = changes {
-                changes.search.note(table, &stored, &rows);
-                changes.lists.note(table, &difference);
-                changes.stock.note(table, &difference);
-                changes.sales.note(table, &stored, &rows);
-                changes.sums.iter_mut().try_for_each(|sums| sums.note(table, &stored, &rows))?;
+                changes.note(table, &stored, &rows, &difference)?;
             }
             if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {
                 self.purge_at.get_or_insert_with(Instant::now);
@@ -354,7 +324,7 @@ mod tests {
     use storage::{Direction, KeyRange, Raw, ReadBytes, TableId};
 
     use super::{Position, Writer};
-    use crate::search::derived;
+    use crate::derived;
 
     fn records(harness: &Harness, table: TableId) -> Vec<(Raw, Raw)> {
         let view = harness.view();

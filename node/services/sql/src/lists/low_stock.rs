@@ -16,18 +16,18 @@ const LOW: &str = "
     SELECT DISTINCT v.product_id FROM variants AS v CROSS JOIN stock AS s ON s.sku = v.sku
     WHERE v.tracks_stock AND s.available <= s.low_at";
 
-pub(super) fn fill(db: &Connection) -> rusqlite::Result<()> {
+pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     db.execute_batch(&format!("INSERT INTO admin_low_stock {LOW}"))
 }
 
 /// Returns the number of missing and extra rows.
-pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
     count_differences(db, "SELECT * FROM admin_low_stock", LOW)
 }
 
 /// What a batch of records may change.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(crate) struct Changes {
     products: BTreeSet<String>,
     /// The SKUs that have become low at a location, or are no longer low there.
     skus: BTreeSet<String>,

@@ -7,7 +7,6 @@ mod buyers;
 mod candidates;
 mod credit_notes;
 mod customers;
-pub(crate) mod derived;
 pub(crate) mod held;
 pub(crate) mod low_stock;
 mod orders;

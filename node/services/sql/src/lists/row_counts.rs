@@ -25,7 +25,7 @@ fn count(db: &Connection, table: &str) -> rusqlite::Result<u64> {
     db.prepare_cached(&format!("SELECT count(*) FROM {table}"))?.query_one([], |row| row.get(0))
 }
 
-pub(super) fn fill(db: &Connection) -> rusqlite::Result<()> {
+pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     for table in COUNTED {
         db.execute("INSERT INTO admin_row_counts VALUES (?, ?)", params![table, count(db, table)?])?;
     }
@@ -33,7 +33,7 @@ pub(super) fn fill(db: &Connection) -> rusqlite::Result<()> {
 }
 
 /// Returns the number of wrong rows.
-pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
     let mut wrong = 0;
     for table in COUNTED {
         wrong += u64::from(of(db, table)? != count(db, table)?);
@@ -43,7 +43,7 @@ pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
 
 /// How many rows a batch of records adds to each table.
 #[derive(Default)]
-pub(super) struct Changes(BTreeMap<&'static str, i64>);
+pub(crate) struct Changes(BTreeMap<&'static str, i64>);
 
 impl Changes {
     pub fn note(&mut self, table: &Table, Difference { removed, added }: &Difference<'_>) {

@@ -58,12 +58,12 @@ fn deletions() -> [String; 2] {
         .map(|table| format!("DELETE FROM {table} WHERE rowid IN ({gone})"))
 }
 
-pub(super) fn fill(db: &Connection) -> rusqlite::Result<()> {
+pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     db.execute_batch(&writes(ALL).join(";"))
 }
 
 /// Returns the number of missing and extra rows in both tables.
-pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
+pub(crate) fn differences(db: &Connection) -> rusqlite::Result<u64> {
     let skus = count_differences(db, "SELECT sku, is_in_use FROM admin_stock_skus", &rows(ALL))?;
     let indexed = "SELECT rowid, sku FROM admin_stock_trigrams";
     Ok(skus + count_differences(db, indexed, "SELECT id, sku FROM admin_stock_skus")?)
@@ -71,7 +71,7 @@ pub(super) fn differences(db: &Connection) -> rusqlite::Result<u64> {
 
 /// What a batch of records may change.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(crate) struct Changes {
     skus: BTreeSet<String>,
     /// The products that have been archived, or are no longer.
     products: BTreeSet<String>,

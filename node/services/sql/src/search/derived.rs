@@ -15,8 +15,7 @@ use super::journal::{Change, MAX_CHANGES};
 use super::listings::Listing;
 use super::matching::FIELDS;
 use crate::difference::are_same;
-use crate::lists::{sale_counts, sold_out};
-use crate::reports::stock_values;
+use crate::lists::sold_out;
 use crate::schema::{Row, Table};
 
 pub(crate) const CREATE: &str = "
@@ -58,7 +57,6 @@ pub(super) fn sales_key(product_id: &str) -> i64 {
 pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
     // SQLite would otherwise go by the index of titles, and read every table at random.
     db.execute(&format!("INSERT INTO catalog_listings {LISTINGS} ORDER BY products.rowid"), [])?;
-    sold_out::fill(db)?;
     merge_indexes(db, u32::MAX)?;
     add_sales(db, summed_sales(db)?).map(drop)
 }
@@ -86,25 +84,23 @@ fn merge_indexes(db: &Connection, pages: u32) -> rusqlite::Result<()> {
     Ok(())
 }
 
-/// Returns the number of wrong, missing and extra rows of each derived table, also of those outside the search.
-pub(crate) fn differences(db: &Connection) -> rusqlite::Result<[(&'static str, u64); 5]> {
+/// Returns the number of products whose listing is wrong, missing or extra.
+pub(crate) fn wrong_listings(db: &Connection) -> rusqlite::Result<u64> {
     let stored = "SELECT * FROM catalog_listings";
     let listings = format!(
         "SELECT count(DISTINCT product) FROM (SELECT * FROM ({stored} EXCEPT {LISTINGS})
          UNION ALL SELECT * FROM ({LISTINGS} EXCEPT {stored}))"
     );
+    db.query_one(&listings, [], |row| row.get(0))
+}
+
+/// Returns the number of products whose units sold are wrong.
+pub(crate) fn wrong_sales(db: &Connection) -> rusqlite::Result<u64> {
     let mut sales = summed_sales(db)?;
     for (key, units) in stored_sales(db)? {
         *sales.entry(key).or_default() -= units;
     }
-    let sales = sales.values().filter(|units| **units != 0).count() as u64;
-    Ok([
-        ("catalog_listings", db.query_one(&listings, [], |row| row.get(0))?),
-        ("catalog_sales", sales),
-        ("admin_sold_out", sold_out::differences(db)?),
-        ("stock_values", stock_values::differences(db)?),
-        ("admin_sale_counts", sale_counts::differences(db)?),
-    ])
+    Ok(sales.values().filter(|units| **units != 0).count() as u64)
 }
 
 /// Returns the units sold, by [`sales_key`].
