@@ -53,34 +53,6 @@ pub enum Criteria {
     },
 }
 
-/// The tables of a list that has texts.
-struct Tables {
-    keys: &'static str,
-    texts: &'static str,
-    join: &'static str,
-}
-
-const SUBSCRIBERS: Tables = Tables {
-    keys: "subscriber_keys",
-    texts: "subscriber_texts",
-    join: "CROSS JOIN subscriber_keys NOT INDEXED ON subscriber_keys.rowid = at",
-};
-const REDIRECTS: Tables = Tables {
-    keys: "redirect_keys",
-    texts: "redirect_texts",
-    join: "CROSS JOIN redirect_keys NOT INDEXED ON redirect_keys.rowid = at",
-};
-const PROMOTIONS: Tables = Tables {
-    keys: "promotion_keys",
-    texts: "promotion_texts",
-    join: "CROSS JOIN promotion_keys NOT INDEXED ON promotion_keys.rowid = at",
-};
-const ARTICLES: Tables = Tables {
-    keys: "article_keys",
-    texts: "article_texts",
-    join: "CROSS JOIN article_keys NOT INDEXED ON article_keys.rowid = at",
-};
-
 /// Returns the next keys whose records may match. `K` is the key of the list's table.
 pub fn candidates<K: Key + Clone>(
     db: &Connection,
@@ -122,16 +94,19 @@ impl Criteria {
     fn list(&self) -> List {
         match self {
             Self::Subscribers { part, status } => {
-                let mut list = SUBSCRIBERS.having(part, None);
+                let mut list = having("subscriber_keys", "subscriber_texts", part, None);
                 if let Some(status) = status {
                     let test = format!("status = {}", list.bind(json(status)));
                     list.filter_by("subscriber_keys_0", test, COVERED, true);
                 }
                 list
             }
-            Self::Redirects { part, path } => REDIRECTS.having(part, Some(stored_key(path))),
+            Self::Redirects { part, path } => {
+                having("redirect_keys", "redirect_texts", part, Some(stored_key(path)))
+            }
             Self::Promotions { part, owner, state, now } => {
-                let mut list = PROMOTIONS.having(part, owner.as_ref().map(stored_key));
+                let mut list =
+                    having("promotion_keys", "promotion_texts", part, owner.as_ref().map(stored_key));
                 if let Some(state) = state {
                     filter_by_state(&mut list, *state, *now);
                 }
@@ -143,7 +118,9 @@ impl Criteria {
                 list.filter_by("gift_card_keys_0", test, COVERED, true);
                 list
             }
-            Self::Articles { tag } => ARTICLES.having(&tags_text(std::slice::from_ref(tag)), None),
+            Self::Articles { tag } => {
+                having("article_keys", "article_texts", &tags_text(std::slice::from_ref(tag)), None)
+            }
         }
     }
 }
@@ -166,27 +143,25 @@ fn filter_by_state(list: &mut List, state: PromotionState, now: Timestamp) {
     }
 }
 
-impl Tables {
-    /// Returns the list of the rows whose text has `part`, and of the one with the key `also`.
-    fn having(&self, part: &str, also: Option<Value>) -> List {
-        let Tables { keys, texts, join } = *self;
-        let mut list = List { table: keys, ..List::default() };
-        if part.is_empty() {
-            return list;
-        }
-        let also = list.bind(also);
-        if let Some(expression) = trigrams::query(&[part]) {
-            let expression = list.bind(expression);
-            let rows = format!(
-                "(SELECT rowid AS at FROM {texts} WHERE {texts} MATCH {expression}
-                  UNION ALL SELECT rowid FROM {keys} WHERE key = {also})"
-            );
-            // A text can have all trigrams in another order, so the test is a filter of its own.
-            list.filter("1".to_owned(), Some(Source { rows, join, cost: JOINED, is_sorted: false }));
-        }
-        let part = list.bind(part);
-        let test = format!("key = {also} OR (SELECT instr(c0, {part}) FROM {texts}_content WHERE id = at)");
-        list.filters.push(Filter { test, cost: TEST_COST, source: None });
-        list
+/// Returns the list of the rows of `keys` whose row in `texts` has `part`, and of the one with the key `also`.
+fn having(keys: &'static str, texts: &str, part: &str, also: Option<Value>) -> List {
+    let mut list = List { table: keys, ..List::default() };
+    if part.is_empty() {
+        return list;
     }
+    let also = list.bind(also);
+    if let Some(expression) = trigrams::query(&[part]) {
+        let expression = list.bind(expression);
+        let rows = format!(
+            "(SELECT rowid AS at FROM {texts} WHERE {texts} MATCH {expression}
+              UNION ALL SELECT rowid FROM {keys} WHERE key = {also})"
+        );
+        let join = format!("CROSS JOIN {keys} NOT INDEXED ON {keys}.rowid = at");
+        // A text can have all trigrams in another order, so the test is a filter of its own.
+        list.filter("1".to_owned(), Some(Source { rows, join, cost: JOINED, is_sorted: false }));
+    }
+    let part = list.bind(part);
+    let test = format!("key = {also} OR (SELECT instr(c0, {part}) FROM {texts}_content WHERE id = at)");
+    list.filters.push(Filter { test, cost: TEST_COST, source: None });
+    list
 }

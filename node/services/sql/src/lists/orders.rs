@@ -85,7 +85,7 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
     let by_number = keys == ["at"];
     let by_total = keys == ["total", "at"];
     let mut list = List { table: "orders", keys, is_descending: sort.is_descending(), ..List::default() };
-    let joined = |rows| Some(Source { rows, join: JOIN, cost: JOINED, is_sorted: by_number });
+    let joined = |rows| Some(Source { rows, join: JOIN.to_owned(), cost: JOINED, is_sorted: by_number });
 
     if let Some(customer) = query.customer_id {
         let test = format!("customer_id = {}", list.bind(customer));

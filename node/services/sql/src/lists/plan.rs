@@ -55,7 +55,7 @@ pub(super) struct Source {
     /// A subquery.
     pub rows: String,
     /// Adds the columns, if the subquery only identifies the rows.
-    pub join: &'static str,
+    pub join: String,
     pub cost: u64,
     /// Whether the index is in the order of the list.
     pub is_sorted: bool,
@@ -64,7 +64,7 @@ pub(super) struct Source {
 /// The source that is read, and the filters that remain.
 struct Plan {
     rows: String,
-    join: &'static str,
+    join: String,
     tests: Vec<String>,
     /// Whether there are so many rows to sort that it is worth looking for a page in the order of the list first.
     should_walk: bool,
@@ -106,7 +106,7 @@ impl List {
 
     /// Adds a filter that an index of the table itself answers.
     pub fn filter_by(&mut self, index: &str, test: String, cost: u64, is_sorted: bool) {
-        let source = Source { rows: indexed(self.table, index, &test), join: "", cost, is_sorted };
+        let source = Source { rows: indexed(self.table, index, &test), join: String::new(), cost, is_sorted };
         self.filter(test, Some(source));
     }
 
@@ -195,13 +195,18 @@ impl List {
         let Some((_, rows, at, source)) = best else {
             return Ok(Plan {
                 rows: self.sorted.clone(),
-                join: "",
+                join: String::new(),
                 tests: self.tests(None),
                 should_walk: false,
             });
         };
         let should_walk = !source.is_sorted && rows >= WALK_ROWS;
-        Ok(Plan { rows: source.rows.clone(), join: source.join, tests: self.tests(Some(at)), should_walk })
+        Ok(Plan {
+            rows: source.rows.clone(),
+            join: source.join.clone(),
+            tests: self.tests(Some(at)),
+            should_walk,
+        })
     }
 
     fn tests(&self, except: Option<usize>) -> Vec<String> {

@@ -100,5 +100,5 @@ fn filter_by_table(list: &mut List, table: &str, condition: &str, has_row: bool)
     }
     let rows = format!("(SELECT product_id AS id FROM {table} WHERE {condition})");
     let is_sorted = list.keys == ["id"];
-    list.filter(test, Some(Source { rows, join: JOIN_BY_ID, cost: SCATTERED, is_sorted }));
+    list.filter(test, Some(Source { rows, join: JOIN_BY_ID.to_owned(), cost: SCATTERED, is_sorted }));
 }
