@@ -19,7 +19,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
-use shop::Outcome;
 use shop::command::Trace;
 use shop::lease::Fence;
 use shop::pagination::each;
@@ -27,10 +26,11 @@ use shop::sms::{
     BeginMessages, Ended, EnqueueMessages, Finding, Message, Messages, QUEUE, ReportMessages, State, Status,
     queries,
 };
+use shop::{Outcome, Timestamp};
 use shopnode_cluster::peers::ExternalService;
 use shopnode_integrations::sms::{SmsError, Twilio};
 use shopnode_telemetry::{adopt, mark_failed};
-use storage::{Read, View};
+use storage::{Fault, Read, View};
 use tracing::field::Empty;
 use tracing::{Instrument, Span, debug, info_span, warn};
 
@@ -175,17 +175,26 @@ async fn push_due(
     };
     if calls.is_held_back() {
         // Look-ups go on during an outage, and come first: a provider that does not answer them gets no text.
-        let sending = context.read(|view| {
-            let all = each(|before, limit| queries::list(view, Some(Status::Sending), before, limit));
-            all.take(SENDING_READ).collect::<Result<Vec<_>, _>>()
-        });
-        let sending = sending.await?;
         let now = context.now();
-        let due = sending.iter().filter(|(_, message)| message.state.due_at().is_some_and(|at| at <= now));
-        due.for_each(|(seq, _)| push(*seq));
+        for seq in context.read(move |view| due_look_ups(view, now)).await? {
+            push(seq);
+        }
     }
     calls.due::<Message>(context, context.now(), |seq| seq).await?.into_iter().for_each(push);
     Ok(())
+}
+
+/// Returns the texts that may have been sent, and are due to be looked up.
+fn due_look_ups(view: &View<'_>, now: Timestamp) -> Result<Vec<u64>, Fault> {
+    let sending = each(|before, limit| queries::list(view, Some(Status::Sending), before, limit));
+    let mut due = Vec::new();
+    for entry in sending.take(SENDING_READ) {
+        let (seq, message) = entry?;
+        if message.state.due_at().is_some_and(|at| at <= now) {
+            due.push(seq);
+        }
+    }
+    Ok(due)
 }
 
 /// Sends a pending text, or looks up one that may have been sent. A text without a result stays `sending`.
@@ -219,7 +228,7 @@ async fn handle(
 }
 
 /// Returns whether the text was pending when the backup was made from which this cluster comes.
-fn is_restored(message: &Message, made: Option<shop::Timestamp>) -> bool {
+fn is_restored(message: &Message, made: Option<Timestamp>) -> bool {
     matches!((&message.state, made), (State::Pending { since, .. }, Some(made)) if *since <= made)
 }
 
@@ -308,7 +317,7 @@ fn patience_asked(error: &SmsError) -> Duration {
 }
 
 /// Returns whether a text that was never tried has waited too long.
-fn is_stale(message: &Message, now: shop::Timestamp) -> bool {
+fn is_stale(message: &Message, now: Timestamp) -> bool {
     let State::Pending { since, .. } = message.state else { return false };
     message.tries == 0 && now.since(since) >= PATIENCE_MILLIS
 }

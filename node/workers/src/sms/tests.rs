@@ -12,9 +12,11 @@ use shop::cluster::{NodeInfo, RegisterNode};
 use shop::ids::OrderId;
 use shop::inventory::{CreateLocation, SetStock};
 use shop::lease::{Fence, TakeLease};
+use shop::order::testing::Desk;
 use shop::order::{self, FulfilOrder, Tracking};
 use shop::settings::{Settings, UpdateSettings};
-use shop::sms::{Message, Messages, QUEUE, State, Status};
+use shop::sms::{Kind, Message, Messages, MessagesByStatus, QUEUE, State, Status};
+use shop::tables::Present;
 use shop::{Actor, Command, Outcome, email};
 use shopnode_base::config::Config;
 use shopnode_base::terms::STORE;
@@ -28,7 +30,7 @@ use storage::{Read, Span};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use super::{Sms, handle};
+use super::{Sms, due_look_ups, handle};
 use crate::WorkerContext;
 use crate::context::WorkerError;
 use crate::fixtures::{Log, free_sample, order_of_sample};
@@ -350,4 +352,19 @@ async fn events_are_kept_until_texts_have_been_derived_from_them() {
     let text = harness.pending(&fence).await[0].0;
     assert!((text..1_000).contains(&seen()), "{}", seen());
     harness.end().await;
+}
+
+#[test]
+fn an_outage_finds_a_due_look_up_behind_a_page_of_later_ones() {
+    let mut desk = Desk::new();
+    let now = desk.harness.now();
+    for seq in 1..=101_u64 {
+        let look_up_at = if seq == 1 { now } else { now.plus_millis(1) };
+        let state = State::Sending { attempt: seq, since: now, look_up_at, look_ups: 0 };
+        let text =
+            Message { kind: Kind::Shipped(0), order: OrderId([1; 16]), created_at: now, tries: 0, state };
+        desk.write::<Messages>(&seq, &text);
+        desk.write::<MessagesByStatus>(&(Status::Sending.key(), seq), &Present);
+    }
+    assert_eq!(due_look_ups(&desk.harness.view(), now).unwrap(), [1]);
 }
