@@ -177,3 +177,29 @@ fn backups(view: &View<'_>) -> Result<Backups, Fault> {
     }
     Ok(backups)
 }
+
+#[cfg(test)]
+mod tests {
+    use shop::ids::OrderId;
+    use shop::order::testing::Desk;
+    use shop::sms::{Kind, Message, Messages, MessagesDue, State};
+    use shop::tables::Present;
+
+    use super::{MAX_QUEUED, work};
+
+    #[test]
+    fn a_refused_message_is_seen_behind_a_backlog_of_new_ones() {
+        let mut desk = Desk::new();
+        let now = desk.harness.now();
+        for seq in 0..=MAX_QUEUED as u64 {
+            let tries = u32::from(seq == 0);
+            let next_at = if tries == 0 { now } else { now.plus_millis(60_000) };
+            let state = State::Pending { since: now, next_at };
+            let text =
+                Message { kind: Kind::Shipped(0), order: OrderId([1; 16]), created_at: now, tries, state };
+            desk.write::<Messages>(&seq, &text);
+            desk.write::<MessagesDue>(&(next_at, seq), &Present);
+        }
+        assert_eq!(work(&desk.harness.view()).unwrap().texts.retried, [now]);
+    }
+}
