@@ -42,7 +42,10 @@ impl SaveProduct {
     ///
     /// Price edits can grow a product beyond a log entry, so a large one is sent without its unchanged variants.
     pub fn into_command(mut self, current: Option<&Product>, active_version: u32) -> Command {
-        if let Some(current) = current
+        // A node that is behind the replaced revision does not know which variants are unchanged.
+        let is_known =
+            |current: &&Product| self.replaces.is_some_and(|(_, revision)| revision <= current.revision);
+        if let Some(current) = current.filter(is_known)
             && active_version >= LARGE_PRODUCTS_SINCE
             && !storage::encode(&self.content).is_ok_and(|bytes| bytes.len() < LARGE_CONTENT_BYTES)
         {

@@ -85,6 +85,8 @@ fn a_large_product_is_saved_without_sending_its_unchanged_variants() {
         unchanged: Vec::new(),
     };
     assert_eq!(save.clone().into_command(Some(&product), 11).name(), "catalog.update_product");
+    let ahead = SaveProduct { replaces: Some((id, 2)), ..save.clone() };
+    assert_eq!(ahead.into_command(Some(&product), 12).name(), "catalog.update_product");
     let command = save.into_command(Some(&product), 12);
     assert!(storage::encode(&command).unwrap().len() < 5_000);
     harness.ok(command.clone());
