@@ -1,12 +1,12 @@
-//! An import reads what earlier imports have written only if that can matter to its file.
+//! An import reads the trail, and what earlier imports have written, only as far as they can matter to its file.
 
-use std::cell::Cell;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
-use shop::Command;
+use shop::audit::Trail;
 use shop::catalog::{Content, UpsertProducts, product_by_slug};
 use shop::import::Items;
-use shopnode_api_types::change::{FileAge, LaterWrites, undone_edit};
+use shop::{Command, Timestamp};
+use shopnode_api_types::change::{FileAge, LaterWrites, RedirectEdits, undone_edit};
 use shopnode_base::terms::STORE;
 use shopnode_cluster::services::Core;
 use storage::{Direction, Fault, KeyRange, Raw, ReadBytes, Scan, Scope, Table};
@@ -17,10 +17,11 @@ use crate::Harness;
 
 const CUPS: usize = 14;
 
-/// Counts the items of imports that are looked up.
+/// Counts the records of one table that are read.
 struct Counting<'r> {
     read: &'r dyn ReadBytes,
-    items: Cell<usize>,
+    prefix: u8,
+    records: AtomicUsize,
 }
 
 impl ReadBytes for Counting<'_> {
@@ -29,8 +30,8 @@ impl ReadBytes for Counting<'_> {
     }
 
     fn get_bytes(&self, key: &[u8]) -> Result<Option<Raw>, Fault> {
-        if key.first() == Some(&Items::PREFIX) {
-            self.items.set(self.items.get() + 1);
+        if key.first() == Some(&self.prefix) {
+            self.records.fetch_add(1, Ordering::Relaxed);
         }
         self.read.get_bytes(key)
     }
@@ -40,17 +41,21 @@ impl ReadBytes for Counting<'_> {
     }
 
     fn scan_bytes<'a>(&'a self, range: KeyRange, direction: Direction) -> Scan<'a> {
-        self.read.scan_bytes(range, direction)
+        let is_counted = range.start.first() == Some(&self.prefix);
+        let records = &self.records;
+        Box::new(self.read.scan_bytes(range, direction).inspect(move |_| {
+            records.fetch_add(usize::from(is_counted), Ordering::Relaxed);
+        }))
     }
 }
 
 /// Returns whether saving the product would undo an edit, and how many items were read to tell.
 fn check(shop: &Harness, content: &Content, age: FileAge) -> (bool, usize) {
     let view = shop.core.store().view().in_scope(STORE);
-    let read = Counting { read: &view, items: Cell::new(0) };
+    let read = Counting { read: &view, prefix: Items::PREFIX, records: AtomicUsize::new(0) };
     let command = Command::from(UpsertProducts { products: vec![content.clone()] });
     let undone = undone_edit(&read, &command, age, &mut LaterWrites::default()).unwrap();
-    (undone.is_some(), read.items.get())
+    (undone.is_some(), read.records.into_inner())
 }
 
 #[tokio::test]
@@ -75,4 +80,26 @@ async fn new_products_and_lists_do_not_read_earlier_imports() {
     let (undoes, items) = check(&shop, &cup, of_list);
     assert!(undoes && items < CUPS, "{undoes}, {items} items");
     assert!(check(&shop, &cup, of_export).0);
+}
+
+/// Returns how many entries of the trail are read to find all that a file could undo.
+fn entries_read(shop: &Harness) -> usize {
+    let view = shop.core.store().view().in_scope(STORE);
+    let read = Counting { read: &view, prefix: Trail::PREFIX, records: AtomicUsize::new(0) };
+    let made_at = Timestamp::default();
+    let mut later = LaterWrites::default();
+    later.add_products(&read, made_at).unwrap();
+    later.add_deleted_categories(&read, made_at).unwrap();
+    later.add_deleted_pages(&read, made_at).unwrap();
+    RedirectEdits::read(&read, made_at).unwrap();
+    read.records.into_inner()
+}
+
+#[tokio::test]
+async fn an_import_does_not_read_the_entries_of_other_records() {
+    let shop = selling().await;
+    let before = entries_read(&shop);
+    let stock = r#"{"sku": "TEA-1", "on_hand": 11}"#;
+    shop.admin("POST /admin/v1/stock/set", &["idempotency-key: again"], stock).await.expect(200);
+    assert_eq!(entries_read(&shop), before);
 }

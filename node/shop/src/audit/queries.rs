@@ -1,5 +1,7 @@
 //! Reads the trail.
 
+use std::collections::BTreeSet;
+
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::audit::{
@@ -111,22 +113,34 @@ pub fn kept_changes(read: &dyn ReadBytes, index: u64) -> impl Iterator<Item = Re
     first.chain(further)
 }
 
-/// Returns a time after which no object has changed whose name begins with `prefix`. It is that of the last change, unless the
-/// trail has lost that or has too many.
-pub fn last_change(read: &dyn ReadBytes, prefix: &str) -> Result<Timestamp, Fault> {
+/// Returns the entries that name an object whose name begins with `prefix`. It is `None` if they do so more than `most` times.
+pub fn entries_naming(
+    read: &dyn ReadBytes,
+    prefix: &str,
+    most: usize,
+) -> Result<Option<BTreeSet<u64>>, Fault> {
     let (kind, first) = Subject::Object(prefix.to_owned()).key();
-    let mut last = None;
+    let mut indexes = BTreeSet::new();
     for (count, row) in read.scan(Span::<TrailBySubject>::from(&(kind, first, 0))).enumerate() {
         let ((_, object, index), _) = row?;
         if !object.starts_with(prefix) {
             break;
         }
-        if count == MAX_COMPARED {
-            last = read.scan::<Trail>(Span::all().reversed()).next().transpose()?.map(|(index, _)| index);
-            break;
+        if count == most {
+            return Ok(None);
         }
-        last = last.max(Some(index));
+        indexes.insert(index);
     }
+    Ok(Some(indexes))
+}
+
+/// Returns a time after which no object has changed whose name begins with `prefix`. It is that of the last change, unless the
+/// trail has lost that or has too many.
+pub fn last_change(read: &dyn ReadBytes, prefix: &str) -> Result<Timestamp, Fault> {
+    let last = match entries_naming(read, prefix, MAX_COMPARED)? {
+        Some(indexes) => indexes.last().copied(),
+        None => read.scan::<Trail>(Span::all().reversed()).next().transpose()?.map(|(index, _)| index),
+    };
     let entry = last.map(|index| read.get::<Trail>(&index)).transpose()?.flatten();
     Ok(entry.map(|entry| entry.until).max(retention(read)?.trimmed_until).unwrap_or_default())
 }

@@ -14,6 +14,9 @@ use super::later_imports::has_newer_file;
 use super::later_trail::{UNDO_IMPORT, import_of, job_start, visit_entries};
 use super::subject::Subject;
 
+/// The name of all redirects in the trail.
+const OBJECT: &str = "redirects";
+
 /// The edits of redirects in the trail. The default has none.
 #[derive(Debug, Default)]
 pub struct RedirectEdits {
@@ -28,7 +31,8 @@ pub struct RedirectEdits {
 impl RedirectEdits {
     pub fn read(read: &dyn ReadBytes, made_at: Timestamp) -> Result<Self, Fault> {
         let mut edits = Self::default();
-        let unseen_until = visit_entries(read, &mut |index, entry| edits.add(read, index, entry, made_at))?;
+        let unseen_until =
+            visit_entries(read, OBJECT, &mut |index, entry| edits.add(read, index, entry, made_at))?;
         if unseen_until > Some(made_at) {
             edits.has_unknown_changes = true;
             edits.has_unknown_deletions = true;
@@ -51,7 +55,7 @@ impl RedirectEdits {
         entry: &Entry,
         made_at: Timestamp,
     ) -> Result<(), Fault> {
-        if entry.command == UNDO_IMPORT || entry.objects.iter().all(|object| object != "redirects") {
+        if entry.command == UNDO_IMPORT || entry.objects.iter().all(|object| object != OBJECT) {
             return Ok(());
         }
         let is_later = entry.until > made_at;

@@ -1,4 +1,4 @@
-//! Reads the trail as a whole. An import does that before its first row.
+//! Reads the entries of a kind of record. An import does that before its first row.
 
 use shop::audit::{Entry, Subject, Trail, TrailBySubject, queries};
 use shop::ids::{JobId, RequestId};
@@ -6,6 +6,8 @@ use shop::import::{Import, Imports};
 use shop::{Actor, Timestamp};
 use storage::{Fault, Read, ReadBytes, Span};
 
+/// Beyond this many changes of a kind of record, the index is no faster than the trail itself.
+const MAX_INDEXED: usize = 100_000;
 const MAX_ENTRIES: usize = 400_000;
 /// How many of an actor's earlier entries are searched for the start of a job.
 const MAX_ENTRIES_OF_ACTOR: usize = 100;
@@ -13,9 +15,25 @@ const MAX_ENTRIES_OF_ACTOR: usize = 100;
 /// The command of the entries that undo an import.
 pub(super) const UNDO_IMPORT: &str = "import.undo";
 
-/// Visits the entries, newest first. Returns the time up to which anything may have happened unseen, because the trail was
-/// trimmed or is too long.
+/// Visits the entries that name an object whose name begins with `prefix`, newest first, and possibly others. Returns the time up to
+/// which anything may have happened unseen, because the trail was trimmed or is too long.
 pub(super) fn visit_entries(
+    read: &dyn ReadBytes,
+    prefix: &str,
+    visit: &mut dyn FnMut(u64, &Entry) -> Result<(), Fault>,
+) -> Result<Option<Timestamp>, Fault> {
+    let Some(indexes) = queries::entries_naming(read, prefix, MAX_INDEXED)? else {
+        return visit_latest_entries(read, visit);
+    };
+    for index in indexes.into_iter().rev() {
+        if let Some(entry) = read.get::<Trail>(&index)? {
+            visit(index, &entry)?;
+        }
+    }
+    Ok(queries::retention(read)?.trimmed_until)
+}
+
+fn visit_latest_entries(
     read: &dyn ReadBytes,
     visit: &mut dyn FnMut(u64, &Entry) -> Result<(), Fault>,
 ) -> Result<Option<Timestamp>, Fault> {

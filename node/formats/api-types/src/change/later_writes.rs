@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use shop::audit::{Change, Entry, Kept, queries};
 use shop::catalog::{self, Product, Slug};
+use shop::ids::ProductId;
 use shop::user::Customers;
 use shop::{Command, Timestamp};
 use storage::{Fault, Read, ReadBytes, Span};
@@ -58,7 +59,7 @@ impl LaterWrites {
 
     /// Adds the deletions and the bulk edits of products.
     pub fn add_products(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
-        self.add_trail(read, made_at, |later, index, entry| {
+        self.add_trail(read, made_at, ProductId::PREFIX, |later, index, entry| {
             if entry.command == "catalog.delete_product" {
                 later.add_deletions(read, index, entry)
             } else {
@@ -68,7 +69,7 @@ impl LaterWrites {
     }
 
     pub fn add_deleted_categories(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
-        self.add_deleted(read, made_at, "catalog.delete_category")
+        self.add_deleted(read, made_at, "categories/", "catalog.delete_category")
     }
 
     /// Returns the categories that were deleted and not created again.
@@ -87,7 +88,7 @@ impl LaterWrites {
     }
 
     pub fn add_deleted_pages(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
-        self.add_deleted(read, made_at, "storefront.delete_page")
+        self.add_deleted(read, made_at, "pages/", "storefront.delete_page")
     }
 
     /// Looks for an erased customer. The trail lacks those who have closed their own account, so this reads all customers.
@@ -132,19 +133,27 @@ impl LaterWrites {
         self.bulk_edits.iter().any(|edit| edit.time.contains(&at) && edit.parts.contains(part))
     }
 
-    fn add_deleted(&mut self, read: &dyn ReadBytes, made_at: Timestamp, command: &str) -> Result<(), Fault> {
-        self.add_trail(read, made_at, |later, index, entry| {
+    fn add_deleted(
+        &mut self,
+        read: &dyn ReadBytes,
+        made_at: Timestamp,
+        prefix: &str,
+        command: &str,
+    ) -> Result<(), Fault> {
+        self.add_trail(read, made_at, prefix, |later, index, entry| {
             if entry.command == command { later.add_deletions(read, index, entry) } else { Ok(()) }
         })
     }
 
+    /// `prefix` is how the names of the records begin in the trail.
     fn add_trail(
         &mut self,
         read: &dyn ReadBytes,
         made_at: Timestamp,
+        prefix: &str,
         add: impl Fn(&mut Self, u64, &Entry) -> Result<(), Fault>,
     ) -> Result<(), Fault> {
-        let unseen_until = visit_entries(read, &mut |index, entry| add(self, index, entry))?;
+        let unseen_until = visit_entries(read, prefix, &mut |index, entry| add(self, index, entry))?;
         // Otherwise no file could ever create a record again.
         self.unknown_until = self.unknown_until.max(unseen_until).filter(|until| *until > made_at);
         Ok(())
