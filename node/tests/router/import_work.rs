@@ -2,7 +2,8 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use shop::audit::Trail;
+use serde_json::json;
+use shop::audit::{Changes, Trail};
 use shop::catalog::{Content, UpsertProducts, product_by_slug};
 use shop::import::Items;
 use shop::{Command, Timestamp};
@@ -102,4 +103,19 @@ async fn an_import_does_not_read_the_entries_of_other_records() {
     let stock = r#"{"sku": "TEA-1", "on_hand": 11}"#;
     shop.admin("POST /admin/v1/stock/set", &["idempotency-key: again"], stock).await.expect(200);
     assert_eq!(entries_read(&shop), before);
+}
+
+#[tokio::test]
+async fn a_bulk_edit_is_not_compared_before_a_product_needs_it() {
+    let shop = selling().await;
+    let handles = Vec::from_iter((0..CUPS).map(|number| format!("cup-{number}")));
+    let rows = String::from_iter(handles.iter().map(|handle| format!("{handle},Cup,active,{handle},5\n")));
+    upload(&shop, "/admin/v1/imports", &format!("Handle,Title,Status,SKU,Price\n{rows}")).await;
+    let withdrawal = json!({"products": handles, "status": "draft"}).to_string();
+    shop.admin("POST /admin/v1/product-changes", &["idempotency-key: bulk"], &withdrawal).await.expect(200);
+
+    let view = shop.core.store().view().in_scope(STORE);
+    let read = Counting { read: &view, prefix: Changes::PREFIX, records: AtomicUsize::new(0) };
+    LaterWrites::default().add_products(&read, Timestamp::default()).unwrap();
+    assert_eq!(read.records.into_inner(), 0);
 }

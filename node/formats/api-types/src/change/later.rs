@@ -83,10 +83,17 @@ fn undone_by(
     if !age.may_be_older {
         return Ok(None);
     }
-    Ok(planned.fields.iter().find_map(|field| {
-        let in_bulk = || unexplained_at.filter(|at| later.was_edited_in_bulk(*at, field));
-        replacing_edit(&edits, field).or_else(in_bulk).map(|at| UndoneEdit::of(at, field))
-    }))
+    for field in &planned.fields {
+        if let Some(at) = replacing_edit(&edits, field) {
+            return Ok(Some(UndoneEdit::of(at, field)));
+        }
+        if let Some(at) = unexplained_at
+            && later.was_edited_in_bulk(read, at, field)?
+        {
+            return Ok(Some(UndoneEdit::of(at, field)));
+        }
+    }
+    Ok(None)
 }
 
 /// The trail has no personal data, so any change of a customer counts, unless the last one is from a file that is not newer.

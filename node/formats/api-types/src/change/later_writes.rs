@@ -35,9 +35,11 @@ pub struct LaterWrites {
 /// An edit of more products than its entry names. The named ones stand for the others.
 #[derive(Debug)]
 struct BulkEdit {
+    /// The entry's place in the trail.
+    index: u64,
     time: RangeInclusive<Timestamp>,
-    /// The first parts of the paths of the changed fields.
-    parts: BTreeSet<String>,
+    /// The first parts of the paths of the changed fields. Finding them is slow, so it waits for a product of that time.
+    parts: Option<BTreeSet<String>>,
 }
 
 /// A deletion that an import may undo.
@@ -63,7 +65,8 @@ impl LaterWrites {
             if entry.command == "catalog.delete_product" {
                 later.add_deletions(read, index, entry)
             } else {
-                later.add_bulk_edit(read, index, entry)
+                later.add_bulk_edit(index, entry);
+                Ok(())
             }
         })
     }
@@ -128,9 +131,22 @@ impl LaterWrites {
     }
 
     /// Returns whether a product's version of this time is from a bulk edit of the field.
-    pub(super) fn was_edited_in_bulk(&self, at: Timestamp, field: &FieldChange) -> bool {
-        let Some(part) = field.path.first() else { return false };
-        self.bulk_edits.iter().any(|edit| edit.time.contains(&at) && edit.parts.contains(part))
+    pub(super) fn was_edited_in_bulk(
+        &mut self,
+        read: &dyn ReadBytes,
+        at: Timestamp,
+        field: &FieldChange,
+    ) -> Result<bool, Fault> {
+        let Some(part) = field.path.first() else { return Ok(false) };
+        for edit in self.bulk_edits.iter_mut().filter(|edit| edit.time.contains(&at)) {
+            if edit.parts.is_none() {
+                edit.parts = Some(edited_parts(read, edit.index)?);
+            }
+            if edit.parts.as_ref().is_some_and(|parts| parts.contains(part)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn add_deleted(
@@ -174,19 +190,25 @@ impl LaterWrites {
         Ok(())
     }
 
-    fn add_bulk_edit(&mut self, read: &dyn ReadBytes, index: u64, entry: &Entry) -> Result<(), Fault> {
-        let is_bulk = entry.command.starts_with("catalog.") && entry.records > u32::from(entry.kept());
-        if !is_bulk || is_of_job(read, entry.actor, entry.request, index)? {
-            return Ok(());
+    fn add_bulk_edit(&mut self, index: u64, entry: &Entry) {
+        if entry.command.starts_with("catalog.") && entry.records > u32::from(entry.kept()) {
+            self.bulk_edits.push(BulkEdit { index, time: entry.at..=entry.until, parts: None });
         }
-        let mut parts = BTreeSet::new();
-        for change in queries::entry(read, index)?.map(|(_, changes)| changes).unwrap_or_default() {
+    }
+}
+
+/// The writes of a job are no edit, so they have no parts.
+fn edited_parts(read: &dyn ReadBytes, index: u64) -> Result<BTreeSet<String>, Fault> {
+    let mut parts = BTreeSet::new();
+    if let Some((entry, changes)) = queries::entry(read, index)?
+        && !is_of_job(read, entry.actor, entry.request, index)?
+    {
+        for change in changes {
             let fields = RecordChange::of_audit(read, &change)?.fields;
             parts.extend(fields.into_iter().filter_map(|field| field.path.into_iter().next()));
         }
-        self.bulk_edits.push(BulkEdit { time: entry.at..=entry.until, parts });
-        Ok(())
     }
+    Ok(parts)
 }
 
 fn deleted_path(change: &Change) -> Result<Option<String>, Fault> {
