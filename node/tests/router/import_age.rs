@@ -176,6 +176,10 @@ async fn an_older_file_brings_back_no_erased_customer() {
     upload(&shop, &path(BEFORE), file).await;
     shop.admin("POST /admin/v1/customers/ada@example.com/erase", &[], "").await.expect(204);
     refuses(&upload(&shop, &path(BEFORE), file).await, "the one who was erased");
+    // A read model that is behind may lack the erasure.
+    shop.core.read_model_limit.store(shop.core.applied_now(), Ordering::Relaxed);
+    refuses(&upload(&shop, &path(BEFORE), file).await, "the one who was erased");
+    shop.core.read_model_limit.store(u64::MAX, Ordering::Relaxed);
     assert_eq!(upload(&shop, &path(AFTER), file).await["progress"]["created"], 1);
 }
 

@@ -22,6 +22,7 @@ use tokio::task::spawn_blocking;
 
 use super::edits::check_plan;
 use super::images::copy_after;
+use super::last_erasure::last_erasure;
 use super::recorder::Recorder;
 use super::steps::write_steps;
 use super::store_failed;
@@ -114,12 +115,14 @@ async fn import(
         match kind {
             Some(ContentKind::Collections) => later.add_deleted_categories(view, age.made_at)?,
             Some(ContentKind::Pages) => later.add_deleted_pages(view, age.made_at)?,
-            Some(ContentKind::Customers) => later.add_erasures(view, age.made_at)?,
             _ => {}
         }
         Ok(later)
     });
     let mut later = later.await?.value;
+    if let (Some(ContentKind::Customers), Some(made_at)) = (kind, made_at) {
+        later.add_erasure(last_erasure(&job.app).await?, made_at);
+    }
     for first in (0..file.count()).step_by(file.batch_size()) {
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;

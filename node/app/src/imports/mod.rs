@@ -12,6 +12,7 @@ mod effects;
 pub(crate) mod erasure;
 mod fields;
 mod images;
+mod last_erasure;
 mod merge;
 mod queries;
 mod read;

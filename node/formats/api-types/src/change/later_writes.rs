@@ -6,9 +6,8 @@ use std::ops::RangeInclusive;
 use shop::audit::{Change, Entry, Kept, queries};
 use shop::catalog::{self, Product, Slug};
 use shop::ids::ProductId;
-use shop::user::Customers;
 use shop::{Command, Timestamp};
-use storage::{Fault, Read, ReadBytes, Span};
+use storage::{Fault, ReadBytes};
 
 use super::difference::{FieldChange, RecordChange};
 use super::later_imports::ImportedWrites;
@@ -16,8 +15,6 @@ use super::later_trail::{is_of_job, visit_entries};
 use super::preview::preview;
 use super::subject::Subject;
 use crate::audit::AuditAction;
-
-const MAX_CUSTOMERS: usize = 2_000_000;
 
 /// What has happened in the shop that a file may not know of. The caller adds what its file could undo.
 #[derive(Debug, Default)]
@@ -94,16 +91,9 @@ impl LaterWrites {
         self.add_deleted(read, made_at, "pages/", "storefront.delete_page")
     }
 
-    /// Looks for an erased customer. The trail lacks those who have closed their own account, so this reads all customers.
-    pub fn add_erasures(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
-        for row in read.scan::<Customers>(Span::all()).take(MAX_CUSTOMERS) {
-            let (_, customer) = row?;
-            // Imports never create a client's customers.
-            if customer.owner.is_none() && customer.erased_at > Some(made_at) {
-                self.erased_at = self.erased_at.max(customer.erased_at);
-            }
-        }
-        Ok(())
+    /// `last` is when a customer was last erased whom an import could create again.
+    pub fn add_erasure(&mut self, last: Option<Timestamp>, made_at: Timestamp) {
+        self.erased_at = last.filter(|at| *at > made_at);
     }
 
     pub fn has_deletions(&self) -> bool {

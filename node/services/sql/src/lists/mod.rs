@@ -7,6 +7,7 @@ mod buyers;
 mod candidates;
 mod credit_notes;
 mod customers;
+mod erasures;
 pub(crate) mod held;
 pub(crate) mod low_stock;
 mod orders;
@@ -34,6 +35,7 @@ pub use self::buyers::{guest, guests, orders_for_recipient, orders_with_email, p
 pub use self::candidates::{Criteria, candidates};
 pub use self::credit_notes::credit_notes;
 pub use self::customers::{customers, each_customer};
+pub use self::erasures::last_erasure;
 pub use self::held::held_orders;
 pub use self::orders::{each_order, orders};
 pub use self::products::{each_product, products};

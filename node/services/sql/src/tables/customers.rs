@@ -35,6 +35,7 @@ table! {
             "(client_id, id) WHERE client_id IS NOT NULL",
             "(country, id) WHERE country IS NOT NULL",
             "(updated_at, id)",
+            "(erased_at) WHERE erased_at IS NOT NULL AND client_id IS NULL",
         ],
     }
     fn add_customer(id: CustomerId, customer: &Customer, personal: Option<&Personal>, address: Option<&Address>) {
