@@ -100,6 +100,18 @@ pub trait Read: ReadBytes {
             Ok((decode_key::<T>(&key)?, T::Value::decode(&value)?))
         })
     }
+
+    /// As [`Read::scan`], without decoding the values.
+    fn scan_stored<T: Table>(
+        &self,
+        span: Span<T>,
+    ) -> impl Iterator<Item = Result<(T::Key, Stored<T>), Fault>> {
+        let (range, direction) = span.resolve(self.scope());
+        self.scan_bytes(range, direction).map(|record| {
+            let (key, bytes) = record?;
+            Ok((decode_key::<T>(&key)?, Stored { bytes, of: PhantomData }))
+        })
+    }
 }
 
 impl<R: ReadBytes + ?Sized> Read for R {}

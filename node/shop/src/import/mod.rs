@@ -14,4 +14,5 @@ mod tests;
 pub use commands::*;
 pub use model::{
     IMPORT_KEPT_MILLIS, Import, Imports, ImportsByExpiry, Item, Items, PREVIEW_KEPT_MILLIS, Part, Written,
+    WrittenKey,
 };

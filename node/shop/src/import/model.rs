@@ -1,6 +1,8 @@
 //! The records of imports.
 
 use serde::{Deserialize, Serialize};
+use storage::codec::decode_front;
+use storage::{Fault, Value};
 
 use crate::actor::Actor;
 use crate::ids::JobId;
@@ -91,4 +93,34 @@ pub struct Written {
     /// [queries](super::queries) put them back.
     pub before: Option<Vec<u8>>,
     pub after: Option<Vec<u8>>,
+}
+
+/// The first fields of [`Written`].
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub struct WrittenKey {
+    pub table: u8,
+    pub key: Vec<u8>,
+}
+
+/// How an [`Item`] of version 1 begins.
+#[derive(Deserialize)]
+enum ItemFront {
+    Piece,
+    Preview,
+    Written(WrittenKey),
+    Error,
+}
+
+impl WrittenKey {
+    /// Reads a stored [`Item`] without its records, which take most of the time. Other items have no key.
+    pub(super) fn of_item(bytes: &[u8]) -> Result<Option<Self>, Fault> {
+        const { assert!(Item::VERSION == 1, "read the front of the new version too") };
+        let Some(body) = bytes.strip_prefix(&[Item::VERSION]) else {
+            return Err(Fault::corrupt("an import", "an item has an unknown version"));
+        };
+        Ok(match decode_front::<ItemFront>(body)?.0 {
+            ItemFront::Written(key) => Some(key),
+            ItemFront::Piece | ItemFront::Preview | ItemFront::Error => None,
+        })
+    }
 }

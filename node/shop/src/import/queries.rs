@@ -1,9 +1,11 @@
 //! Reads imports and their items.
 
+use std::ops::Range;
+
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::JobId;
-use crate::import::{Import, Imports, ImportsByExpiry, Item, Items, Part, Written};
+use crate::import::{Import, Imports, ImportsByExpiry, Item, Items, Part, Written, WrittenKey};
 use crate::pagination::Found;
 use crate::time::Timestamp;
 
@@ -63,6 +65,20 @@ pub fn items(
         row.and_then(|((_, _, number), item)| complete(read, id, number, item).map(|item| (number, item)))
     });
     Found::of(rows, limit)
+}
+
+/// Returns which records an import has written under these numbers.
+pub fn written_keys(
+    read: &dyn ReadBytes,
+    id: JobId,
+    numbers: Range<u32>,
+) -> impl Iterator<Item = Result<(u32, Option<WrittenKey>), Fault>> {
+    let key = |number: u32| (id, Part::Changes as u8, number);
+    let span = Span::<Items>::from(&key(numbers.start)).until(&key(numbers.end));
+    read.scan_stored(span).map(|row| {
+        let ((_, _, number), item) = row?;
+        Ok((number, WrittenKey::of_item(item.bytes())?))
+    })
 }
 
 /// Returns the key of the import that expired first, if any has.

@@ -2,7 +2,7 @@ use storage::{Read, Span};
 
 use super::{
     AddItems, CreateImport, IMPORT_KEPT_MILLIS, Imports, Item, Items, PREVIEW_KEPT_MILLIS, Part, Step,
-    TrimImports, UndoStep, queries,
+    TrimImports, UndoStep, WrittenKey, queries,
 };
 use crate::catalog::UpsertProducts;
 use crate::catalog::commands::fixtures::tea;
@@ -97,6 +97,19 @@ fn a_product_that_fills_more_than_half_a_record_is_imported_again() {
     let [_, (_, Item::Written(created)), (number, changed)] = items.as_slice() else { panic!("other items") };
     assert!(matches!(changed, Item::Written(written) if written.before == created.after));
     assert!(queries::item(&view, id, Part::Changes, *number).unwrap().as_ref() == Some(changed));
+}
+
+#[test]
+fn the_key_of_a_write_is_read_without_its_records() {
+    let mut harness = harness();
+    let id = create(&mut harness, false, None);
+    harness.ok(step(id, UpsertProducts { products: vec![tea("tea", "TEA-1"), tea("mate", "MATE-1")] }));
+    let view = harness.view();
+    let Some(Item::Written(written)) = queries::item(&view, id, Part::Changes, 1).unwrap() else {
+        panic!("another item")
+    };
+    let keys = Vec::from_iter(queries::written_keys(&view, id, 1..2).map(Result::unwrap));
+    assert_eq!(keys, [(1, Some(WrittenKey { table: written.table, key: written.key }))]);
 }
 
 #[test]

@@ -1,12 +1,12 @@
 //! Finds what the kept imports have written to a record.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
 use serde::Deserialize;
 use shop::Timestamp;
 use shop::ids::JobId;
-use shop::import::{self, IMPORT_KEPT_MILLIS, Import, Imports, Item, Items, Part, Written};
+use shop::import::{self, IMPORT_KEPT_MILLIS, Import, Imports, Item, Part, Written};
 use shop::job::job;
 use storage::{Fault, Read, ReadBytes, Span};
 
@@ -16,7 +16,7 @@ use super::subject::Subject;
 const MAX_IMPORTS: usize = 10_000;
 const MAX_WRITES: usize = 500_000;
 
-/// An index of the writes of imports. Filling it reads every record that they have written, so that waits for the first question.
+/// An index of the writes of imports. Filling it reads the key of every record that they have written, so that waits for the first question.
 #[derive(Debug, Default)]
 pub(super) struct ImportedWrites {
     /// The number of each import's writes that were read.
@@ -70,18 +70,25 @@ impl ImportedWrites {
                 continue;
             }
             let first = self.counts.insert(id, import.written).unwrap_or(0);
-            for number in (first..import.written).take(MAX_WRITES - self.total) {
-                let item = read.get::<Items>(&(id, Part::Changes as u8, number))?;
-                if let Some(Item::Written(written)) = item
-                    && let Some(subject) = Subject::of(written.table, &written.key)?
-                    && subject.has_times()
-                {
-                    self.writes.entry(subject.object().1).or_default().insert((id, number));
-                }
-                self.total += 1;
+            let count = (first..import.written).len().min(MAX_WRITES - self.total);
+            if count > 0 {
+                self.add(read, id, first..first + count as u32)?;
+                self.total += count;
             }
         }
         self.reach = Some(reach);
+        Ok(())
+    }
+
+    fn add(&mut self, read: &dyn ReadBytes, id: JobId, numbers: Range<u32>) -> Result<(), Fault> {
+        for row in import::queries::written_keys(read, id, numbers) {
+            if let (number, Some(written)) = row?
+                && let Some(subject) = Subject::of(written.table, &written.key)?
+                && subject.has_times()
+            {
+                self.writes.entry(subject.object().1).or_default().insert((id, number));
+            }
+        }
         Ok(())
     }
 
