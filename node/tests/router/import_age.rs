@@ -374,4 +374,16 @@ async fn rules_come_with_the_time_of_their_last_change() {
         assert!(changed_at("promotions").await > before, "{method}");
     }
     assert_eq!([changed_at("tax").await, changed_at("shipping").await], others);
+
+    // A node that finds the time only after new codes agrees with one that has kept it.
+    let once = r#"{"name": "once", "kind": "free_shipping", "single_use_codes": true}"#;
+    shop.admin("PUT /admin/v1/promotions/once", &[], once).await.expect(204);
+    let kept = changed_at("promotions").await;
+    shop.core.ahead_ms.fetch_add(1, Ordering::Relaxed);
+    shop.admin("POST /admin/v1/promotions/once/codes", &["idempotency-key: codes"], r#"{"count": 1}"#)
+        .await
+        .expect(200);
+    let tax = shop.admin("PUT /admin/v1/tax", &[], r#"{"home": "DE", "prices_include_tax": true}"#).await;
+    assert!(changed_at("tax").await > kept, "{}", tax.text);
+    assert_eq!(changed_at("promotions").await, kept);
 }

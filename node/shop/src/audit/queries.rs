@@ -135,14 +135,28 @@ pub fn entries_naming(
 }
 
 /// Returns a time after which no object has changed whose name begins with `prefix`. It is that of the last change, unless the
-/// trail has lost that or has too many.
-pub fn last_change(read: &dyn ReadBytes, prefix: &str) -> Result<Timestamp, Fault> {
-    let last = match entries_naming(read, prefix, MAX_COMPARED)? {
-        Some(indexes) => indexes.last().copied(),
-        None => read.scan::<Trail>(Span::all().reversed()).next().transpose()?.map(|(index, _)| index),
+/// trail has lost that or has too many. The `ignored` commands do not count.
+pub fn last_change(read: &dyn ReadBytes, prefix: &str, ignored: &[&str]) -> Result<Timestamp, Fault> {
+    let entry = match entries_naming(read, prefix, MAX_COMPARED)? {
+        Some(indexes) => newest_except(read, &indexes, ignored)?,
+        None => read.scan::<Trail>(Span::all().reversed()).next().transpose()?.map(|(_, entry)| entry),
     };
-    let entry = last.map(|index| read.get::<Trail>(&index)).transpose()?.flatten();
     Ok(entry.map(|entry| entry.until).max(retention(read)?.trimmed_until).unwrap_or_default())
+}
+
+fn newest_except(
+    read: &dyn ReadBytes,
+    indexes: &BTreeSet<u64>,
+    ignored: &[&str],
+) -> Result<Option<Entry>, Fault> {
+    for index in indexes.iter().rev() {
+        if let Some(entry) = read.get::<Trail>(index)?
+            && !ignored.contains(&entry.command.as_str())
+        {
+            return Ok(Some(entry));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns how long the trail is kept.

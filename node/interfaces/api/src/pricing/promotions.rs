@@ -14,14 +14,14 @@ use shopnode_app::pricing::promotions::{self, codes_csv, delete_promotion, find_
 use shopnode_gateway::{Call, INDEX, Json, Problem, expected_revision};
 use shopnode_operations as op;
 
-use super::last_change::with_last_change;
+use super::last_change::{RuleKind, with_last_change};
 use super::zone::{read_in_zone, with_zone};
 use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::ListPromotions, async |call, query| {
         let response = promotions::list_promotions(&call, query).await?.answer()?;
-        let response = with_last_change(&call, "promotions/", response).await?;
+        let response = with_last_change(&call, RuleKind::Promotions, response).await?;
         with_zone(&call, response).await
     });
     api.add(op::GetPromotion, async |call, name| {

@@ -10,7 +10,7 @@ use shopnode_app::pricing::tax_table::put_tax_table;
 use shopnode_operations as op;
 use storage::Read;
 
-use super::last_change::with_last_change;
+use super::last_change::{RuleKind, with_last_change};
 use super::zone::with_zone;
 use crate::adapter::Api;
 
@@ -19,7 +19,7 @@ pub fn routes(api: &mut Api) {
         let seen = call.read(|view| Ok(view.get::<Tax>(&())?)).await?;
         let response =
             if seen.value.is_some() { seen.answer()? } else { StatusCode::NO_CONTENT.into_response() };
-        let response = with_last_change(&call, "tax", response).await?;
+        let response = with_last_change(&call, RuleKind::Tax, response).await?;
         with_zone(&call, response).await
     });
     api.add(op::PutTax, async |call, body| {
@@ -31,7 +31,7 @@ pub fn routes(api: &mut Api) {
     api.add(op::GetShipping, async |call, ()| {
         let seen = call.read(|view| Ok(view.get::<Shipping>(&())?.unwrap_or_default())).await?;
         let response = seen.answer()?;
-        let response = with_last_change(&call, "shipping", response).await?;
+        let response = with_last_change(&call, RuleKind::Shipping, response).await?;
         with_zone(&call, response).await
     });
     api.add(op::PutShipping, async |call, body| {
