@@ -48,6 +48,10 @@ pub fn undone_edit(
     age: FileAge,
     later: &mut LaterWrites,
 ) -> Result<Option<UndoneEdit>, Fault> {
+    // A file may have 100,000 of them, and their previews would only say that they are new.
+    if matches!(command, Command::User(user::Command::CreateCustomer(_))) {
+        return Ok(None);
+    }
     for planned in preview(read, command)? {
         if planned.action != AuditAction::Changed {
             continue;
