@@ -162,15 +162,14 @@ impl ContentFile {
         items.retain(|item| self.is_readable(item, &mut plan.notes));
         if self.kind == ContentKind::Redirects {
             redirects::plan(self, view, shop, &items, &mut plan)?;
+        } else if self.kind.is_mailing_list() {
+            subscribers::plan(self, view, shop, &items, &mut plan)?;
         }
         for item in items {
             match self.kind {
-                ContentKind::Redirects => {}
+                ContentKind::Redirects | ContentKind::Subscribers | ContentKind::Unsubscribed => {}
                 ContentKind::Customers => customers::plan(self, view, shop, item, &mut plan)?,
                 ContentKind::Orders => orders::plan(self, view, item, &mut plan)?,
-                ContentKind::Subscribers | ContentKind::Unsubscribed => {
-                    subscribers::plan(self, view, shop, item, &mut plan)?
-                }
                 ContentKind::Pages => pages::plan(self, view, item, &mut plan)?,
                 ContentKind::Collections => collections::plan(self, view, shop, item, &mut plan)?,
                 ContentKind::Menus => menus::plan(self, view, shop, item, &mut plan)?,

@@ -36,6 +36,19 @@ pub(super) fn plan(
     file: &ContentFile,
     view: &View<'_>,
     shop: &Shop,
+    items: &[&Item],
+    plan: &mut Plan,
+) -> Result<(), Fault> {
+    let language = storefront(view)?.settings.languages.into_iter().next().unwrap_or_else(|| "en".to_owned());
+    items.iter().try_for_each(|item| plan_item(file, view, shop, &language, item, plan))
+}
+
+/// `language` is for a row that has none.
+fn plan_item(
+    file: &ContentFile,
+    view: &View<'_>,
+    shop: &Shop,
+    language: &str,
     item: &Item,
     plan: &mut Plan,
 ) -> Result<(), Fault> {
@@ -52,7 +65,6 @@ pub(super) fn plan(
         plan.notes.fail(row.line, column, detail);
         return Ok(());
     }
-    let language = storefront(view)?.settings.languages.into_iter().next().unwrap_or_else(|| "en".to_owned());
     let said = match read(file, row, shop, language) {
         Ok(said) => said,
         Err((column, detail)) => {
@@ -142,12 +154,7 @@ fn status_of(file: &ContentFile, row: &Row) -> Option<Status> {
 }
 
 /// A time that the status needs and the row lacks is that of the import.
-fn read(
-    file: &ContentFile,
-    row: &Row,
-    shop: &Shop,
-    language: String,
-) -> Result<Subscriber, (Column, Detail)> {
+fn read(file: &ContentFile, row: &Row, shop: &Shop, language: &str) -> Result<Subscriber, (Column, Detail)> {
     let email =
         normalize_email(file.text(row, EMAIL)).map_err(|error| (EMAIL, Detail::from(error.to_string())))?;
     let status = status_of(file, row)
@@ -171,7 +178,7 @@ fn read(
     let consent = Consent {
         requested_at: time(REQUESTED_AT)?.or(confirmed_at).or(unsubscribed_at).unwrap_or(shop.now),
         source: source(file, row).unwrap_or(Source::Api),
-        language: language_tag(file.text(row, LANGUAGE)).unwrap_or(language),
+        language: language_tag(file.text(row, LANGUAGE)).unwrap_or_else(|| language.to_owned()),
         allows_reminders: !wording.is_empty() && truth(file.text(row, REMINDERS)) == Some(true),
         wording,
     };
