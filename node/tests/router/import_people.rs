@@ -185,6 +185,19 @@ async fn customers_share_log_entries_from_version_12_and_keep_their_order() {
 }
 
 #[tokio::test]
+async fn a_further_batch_of_subscribers_takes_one_log_entry() {
+    let entries = async |count: u64| {
+        let rows = String::from_iter((0..count).map(|number| format!("s{number}@example.com,subscribed\n")));
+        let harness = selling().await;
+        harness.core.active_version.store(12, Ordering::Relaxed);
+        let before = harness.core.applied_now();
+        import(&harness, &format!("email,status\n{rows}"), "subscribers", 1, [count, 0, 0, 0]).await;
+        harness.core.applied_now() - before
+    };
+    assert_eq!(entries(101).await, entries(1).await + 1);
+}
+
+#[tokio::test]
 async fn a_batch_of_customers_that_is_too_large_is_halved() {
     // These notes do not compress below 80 times 3,680 bytes.
     let row = |number: u8| {

@@ -30,6 +30,8 @@ use super::summary::{Source, Summary};
 use crate::jobs::{JobResult, RunningJob};
 
 const LATEST_WITHIN: Duration = Duration::from_secs(10);
+/// A batch of customers or subscribers is one log entry, so a report of each would double the entries.
+const PEOPLE_PER_REPORT: u32 = 1_000;
 
 /// Checks that the caller may import such a file now.
 pub(super) fn check(call: &Call, kind: ContentKind) -> Result<(), Problem> {
@@ -104,6 +106,7 @@ async fn import(
     let made_at = query.made_at.filter(|_| file.is_judged_by_age());
     let age = made_at.map(|made_at| FileAge { made_at, may_be_older: true });
     let kind = query.kind;
+    let has_people = kind.is_some_and(|kind| kind == ContentKind::Customers || kind.is_mailing_list());
     let mut redirect_edits = Arc::new(RedirectEdits::default());
     if let (Some(ContentKind::Redirects), Some(made_at)) = (kind, query.made_at) {
         let edits = job.app.read_local(move |view| Ok(RedirectEdits::read(view, made_at)?));
@@ -166,10 +169,14 @@ async fn import(
         recorder.errors(&notes.errors).await?;
         let warnings = summary.note(&notes);
         notes.errors.extend(warnings);
-        if progress.done == progress.total {
+        let is_last = progress.done == progress.total;
+        if is_last {
             notes.errors.extend(summary.repeated.take());
         }
-        job.report(progress, notes.errors).await?;
+        let is_due = !has_people || progress.done.is_multiple_of(PEOPLE_PER_REPORT);
+        if is_due || is_last || !notes.errors.is_empty() {
+            job.report(progress, notes.errors).await?;
+        }
     }
     if let Some(file) = kept {
         recorder.keep(file).await?;
