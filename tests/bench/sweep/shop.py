@@ -178,7 +178,7 @@ class FilledShop(Shop):
         for order in shipped[:len(self.share(30))]:
             call("POST", f"/admin/v1/orders/{order}/returns", {"lines": [{"line": 0, "quantity": 1}]})
         # Otherwise the largest products would be the best sellers, whose list would grow with their variants.
-        best_sellers = self.order((f"BENCH-{number}" for number in range(50)), "shop@example.net", quantity=50)
+        best_sellers = self.order((f"BENCH-{number}" for number in range(50)), "shop@example.net", quantity=500)
         call("POST", f"/admin/v1/orders/{best_sellers['id']}/mark-paid", {})
         for _ in self.share(30):
             draft = call("POST", "/admin/v1/drafts", {"currency": "EUR", "email": CUSTOMER, "shipping_address": ADDRESS,
