@@ -68,8 +68,8 @@ impl Counts {
                 *self.by_price.entry(*range).or_default() += count(products);
             }
         }
-        self.lowest_price = self.lowest_price.into_iter().chain(prices.lowest(variants)).min();
-        self.highest_price = self.highest_price.max(prices.highest(variants));
+        self.lowest_price = prices.lowest(variants, self.lowest_price).or(self.lowest_price);
+        self.highest_price = prices.highest(variants, self.highest_price).or(self.highest_price);
     }
 
     fn add_facet(&mut self, number: u32, facet: &Facet, variants: &[Mask]) {

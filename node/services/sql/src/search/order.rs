@@ -61,7 +61,7 @@ impl<'a> Ranking<'a> {
         let found = with_any(variants);
         let in_stock = with_both(variants, &selected.products.in_stock);
         self.count += mask::count(found);
-        if found == 0 || !self.has_place(order.best_possible(selected, in_stock != 0)) {
+        if found == 0 || !self.has_place(order.best_possible(selected, hits, in_stock != 0)) {
             return;
         }
         let mut scores = [0; BLOCK];
@@ -73,8 +73,7 @@ impl<'a> Ranking<'a> {
         for place in places(found) {
             let head = &selected.products.heads[place];
             let value = match order.sort {
-                // Of two equal matches, the shorter title is more about the query.
-                SearchSort::Relevance => i64::from(head.title_words) - (scores[place] << u8::BITS),
+                SearchSort::Relevance => relevance(scores[place], head.title_words),
                 SearchSort::CheapestFirst => prices[place].unwrap_or(i64::MAX),
                 SearchSort::DearestFirst => prices[place].map_or(i64::MAX, |price| -price),
                 SearchSort::OldestFirst | SearchSort::NewestFirst => 0,
@@ -83,8 +82,7 @@ impl<'a> Ranking<'a> {
                     order.collection.map_or(UNPLACED, |collection| collection.position(head.id))
                 }
             };
-            let is_code = order.sort == SearchSort::Relevance && scores[place] >= matching::CODE;
-            let tier = if is_code { CODE_TIER } else { stock_tier(in_stock & bit(place) != 0) };
+            let tier = order.tier(scores[place], in_stock & bit(place) != 0);
             self.push(Rank { tier, value, id: order.directed(head.id) });
         }
     }
@@ -136,19 +134,29 @@ impl Order<'_> {
     }
 
     /// Returns a rank that no product of a block precedes. Once the page is full, that rules most blocks out.
-    fn best_possible(&self, selected: &Selected, has_stock: bool) -> Rank {
+    fn best_possible(&self, selected: &Selected, hits: &[(u64, i64)], has_stock: bool) -> Rank {
         let Selected { products, prices, passed, .. } = selected;
+        let best_score = hits.iter().map(|(_, score)| *score).max().unwrap_or(0);
         let value = match self.sort {
-            SearchSort::Relevance | SearchSort::BestSelling => i64::MIN,
-            SearchSort::CheapestFirst => prices.lowest(&passed.all).unwrap_or(i64::MAX),
-            SearchSort::DearestFirst => prices.highest(&passed.all).map_or(i64::MAX, |price| -price),
+            SearchSort::Relevance => relevance(best_score, products.fewest_title_words),
+            SearchSort::BestSelling => i64::MIN,
+            SearchSort::CheapestFirst => prices.lowest(&passed.all, None).unwrap_or(i64::MAX),
+            SearchSort::DearestFirst => prices.highest(&passed.all, None).map_or(i64::MAX, |price| -price),
             SearchSort::OldestFirst | SearchSort::NewestFirst => 0,
             SearchSort::Manual if self.collection.is_some_and(Collection::has_picks) => 0,
             SearchSort::Manual => UNPLACED,
         };
-        let tier = if self.sort == SearchSort::Relevance { CODE_TIER } else { stock_tier(has_stock) };
+        let tier = self.tier(best_score, has_stock);
         let summary = &products.summary;
         Rank { tier, value, id: self.directed(summary.lowest_id).min(self.directed(summary.highest_id)) }
+    }
+
+    fn tier(&self, score: i64, is_in_stock: bool) -> u8 {
+        match is_in_stock {
+            _ if self.sort == SearchSort::Relevance && score >= matching::CODE => CODE_TIER,
+            true => IN_STOCK_TIER,
+            false => SOLD_OUT_TIER,
+        }
     }
 
     fn sold(&self, sales_key: i64) -> i64 {
@@ -160,6 +168,7 @@ impl Order<'_> {
     }
 }
 
-fn stock_tier(is_in_stock: bool) -> u8 {
-    if is_in_stock { IN_STOCK_TIER } else { SOLD_OUT_TIER }
+/// Of two equal matches, the shorter title is more about the query.
+fn relevance(score: i64, title_words: u8) -> i64 {
+    i64::from(title_words) - (score << u8::BITS)
 }

@@ -65,13 +65,18 @@ impl Prices {
         &rest[..rest.partition_point(|variant| variant.amount <= *amounts.end())]
     }
 
-    /// Returns the lowest price of these variants.
-    pub fn lowest(&self, variants: &[Mask]) -> Option<i64> {
-        self.sorted.iter().find(|variant| variant.is_among(variants)).map(|variant| variant.amount)
+    /// Returns the lowest price of these variants, unless it is above `most`. After a few blocks, that ends the search at once.
+    pub fn lowest(&self, variants: &[Mask], most: Option<i64>) -> Option<i64> {
+        let mut cheap =
+            self.sorted.iter().take_while(|variant| most.is_none_or(|most| variant.amount <= most));
+        cheap.find(|variant| variant.is_among(variants)).map(|variant| variant.amount)
     }
 
-    pub fn highest(&self, variants: &[Mask]) -> Option<i64> {
-        self.sorted.iter().rfind(|variant| variant.is_among(variants)).map(|variant| variant.amount)
+    /// Returns the highest price of these variants, unless it is below `least`.
+    pub fn highest(&self, variants: &[Mask], least: Option<i64>) -> Option<i64> {
+        let mut dear =
+            self.sorted.iter().rev().take_while(|variant| least.is_none_or(|least| variant.amount >= least));
+        dear.find(|variant| variant.is_among(variants)).map(|variant| variant.amount)
     }
 
     /// Returns each product's lowest price of these variants, by place.

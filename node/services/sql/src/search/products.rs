@@ -1,10 +1,9 @@
 //! The part of a block's index that every search needs: which products and variants there are, their stock, and what
 //! collections ask about.
 
-use std::collections::BTreeMap;
-
 use memchr::memmem;
 
+use super::ByNumber;
 use super::bloom::BloomFilter;
 use super::card::PriceList;
 use super::listings::{Block, Part};
@@ -22,8 +21,9 @@ pub(super) struct Products {
     /// By place. An empty place repeats the next product.
     pub heads: Vec<Head>,
     pub summary: Summary,
-    /// The products of each tag, vendor and category, in the order of their keys.
-    pub labels: Vec<(u64, Mask)>,
+    pub fewest_title_words: u8,
+    /// The products of each tag, vendor and category, by its key.
+    pub labels: ByNumber<Mask>,
     /// The folded titles.
     titles: Vec<u8>,
 }
@@ -47,7 +47,6 @@ pub(super) struct Head {
 impl Products {
     pub fn read(block: &Block<'_>) -> Result<Products, Error> {
         let mut products = Products::default();
-        let mut labels = BTreeMap::<u64, Mask>::new();
         block.each(PriceList::default(), &mut |place, card, bytes| {
             let head = Head {
                 id: u128::from_be_bytes(card.id),
@@ -59,7 +58,7 @@ impl Products {
             products.titles.extend_from_slice(card.title(bytes).as_bytes());
             products.titles.push(END_OF_TITLE);
             for key in card.keys(bytes) {
-                *labels.entry(key).or_default() |= bit(place);
+                *products.labels.entry(key).or_default() |= bit(place);
             }
             for (position, offer) in card.offers.iter().enumerate() {
                 mask::insert(&mut products.variants, position, place);
@@ -69,21 +68,18 @@ impl Products {
             }
         })?;
         products.in_stock.resize(products.variants.len(), 0);
+        products.fewest_title_words = products.heads.iter().map(|head| head.title_words).min().unwrap_or(0);
         products.summary = Summary {
             lowest_id: products.heads.iter().map(|head| head.id).min().unwrap_or(0),
             highest_id: products.heads.iter().map(|head| head.id).max().unwrap_or(0),
-            labels: BloomFilter::of(&Vec::from_iter(labels.keys().copied())),
+            labels: BloomFilter::of(&Vec::from_iter(products.labels.keys().copied())),
         };
-        products.labels = Vec::from_iter(labels);
         Ok(products)
     }
 
     /// Returns the products that have a tag, a vendor or a category.
     pub fn labelled(&self, key: u64) -> Mask {
-        if !self.summary.labels.may_have(key) {
-            return 0;
-        }
-        self.labels.binary_search_by_key(&key, |(key, _)| *key).map_or(0, |at| self.labels[at].1)
+        self.labels.get(&key).copied().unwrap_or(0)
     }
 
     /// Returns the products whose title contains a folded text.
