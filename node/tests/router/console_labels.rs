@@ -347,3 +347,48 @@ async fn batches_leave_out_a_test_order_unless_staff_choose_it() {
     .await;
     assert!(!packer.page("/console/labels/new?orders=1001").await.contains("#1001\" checked"));
 }
+
+/// Sends the form that ships orders 1001 and 1002, with its text fields as the page has them.
+async fn ship_with(browser: &mut Browser<'_>, page: &str, carrier: &str, file: Option<&str>) -> TestResponse {
+    let form = page.split("<form ").find(|form| form.contains("id=\"form-ship\"")).unwrap();
+    let inputs = form.split_once("</form>").unwrap().0.split("<input").skip(1);
+    let mut parts = Vec::new();
+    for tag in inputs.map(|input| input.split_once('>').unwrap().0) {
+        if tag.contains(" name=\"") && tag.contains(" value=\"") {
+            let name = after(tag, " name=\"");
+            let value = if name == "carrier" { carrier.to_owned() } else { after(tag, " value=\"") };
+            parts.push(format!("name=\"{name}\"\r\n\r\n{value}"));
+        }
+    }
+    parts.extend(file.map(|file| format!("name=\"list\"; filename=\"list.csv\"\r\n\r\n{file}")));
+    let parts = parts.iter().map(|part| format!("--b\r\nContent-Disposition: form-data; {part}\r\n"));
+    let body = String::from_iter(parts) + "--b--\r\n";
+    let fields = ["content-type: multipart/form-data; boundary=b", "sec-fetch-site: same-origin"];
+    browser.request("POST /console/orders/ship", &fields, &body).await
+}
+
+#[tokio::test]
+async fn a_refused_batch_keeps_its_file_in_the_rows_or_asks_for_it() {
+    const AGAIN: &str = "Choose the file again";
+    let (harness, _fake, _) = shop(&["Weg 1", "Weg 2"]).await;
+    for number in [1001, 1002] {
+        api(&harness, &format!("POST /admin/v1/orders/{number}/mark-paid"), json!({})).await;
+    }
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let mut page = packer.page("/console/orders/ship?orders=1001,1002").await;
+    for lost in ["no list", "1001,OLD1,UPS\n1002,OLD2,UPS\n1003,OLD3,UPS"] {
+        page = ship_with(&mut packer, &page, "", Some(lost)).await.text;
+        has(&page, &[AGAIN]);
+    }
+    // The rows also outlast a second refusal, which has no file.
+    for file in [Some("Order,Tracking number,Carrier\n1001,AAA1,UPS\n1002,BBB2,"), None] {
+        page = ship_with(&mut packer, &page, "", file).await.text;
+        has(&page, &["value=\"AAA1\"", "value=\"UPS\"", "value=\"BBB2\""]);
+        assert!(!page.contains(AGAIN), "{page}");
+    }
+    assert_eq!(ship_with(&mut packer, &page, "DHL", None).await.status, 303);
+    for (number, tracking) in [(1001, ["\"UPS\"", "\"AAA1\""]), (1002, ["\"DHL\"", "\"BBB2\""])] {
+        let order = api(&harness, &format!("GET /admin/v1/orders/{number}"), Value::Null).await;
+        has(&order.to_string(), &tracking);
+    }
+}

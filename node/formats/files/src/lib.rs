@@ -13,4 +13,4 @@ pub mod spreadsheet;
 mod stamp;
 mod tracking_list;
 
-pub use tracking_list::tracking_list;
+pub use tracking_list::{tracking_list, tracking_list_as_written};

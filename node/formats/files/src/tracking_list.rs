@@ -37,6 +37,18 @@ const NOT_SHIPPED: &str =
 /// # Errors
 /// The first row that cannot be read, and why.
 pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>, Detail> {
+    read_rows(file, Some(carrier))
+}
+
+/// As [`tracking_list`], but the carrier of a row that names none is empty.
+///
+/// # Errors
+/// The first row that cannot be read, and why.
+pub fn tracking_list_as_written(file: &[u8]) -> Result<Vec<(u64, Tracking)>, Detail> {
+    read_rows(file, None)
+}
+
+fn read_rows(file: &[u8], default_carrier: Option<&str>) -> Result<Vec<(u64, Tracking)>, Detail> {
     let mut file = Cursor::new(file);
     let rank = |row: &StringRecord| (columns(row).is_some(), is_data(row), row.len().min(2));
     let sheet = Spreadsheet::open(&mut file, None, None, rank).map_err(|error| error.to_string())?;
@@ -74,7 +86,7 @@ pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>,
         let [order, number, own] = named
             .unwrap_or([Some(0), Some(1), Some(2)])
             .map(|column| column.and_then(|at| cells.get(at).copied()).unwrap_or_default());
-        let carrier = if own.is_empty() { carrier } else { own };
+        let carrier = if own.is_empty() { default_carrier.unwrap_or_default() } else { own };
         let order = order_number(order)
             .ok_or_else(|| detail!("row {row}: {order:?} is not an order number", row, order))?;
         return Err(match () {
@@ -88,7 +100,7 @@ pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>,
                     row
                 )
             }
-            () if carrier.is_empty() => {
+            () if carrier.is_empty() && default_carrier.is_some() => {
                 detail!("row {row} has no carrier: enter one for the whole list", row)
             }
             () if found.iter().any(|(known, _)| *known == order) => {

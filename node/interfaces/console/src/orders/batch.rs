@@ -1,7 +1,7 @@
 //! Printing and shipping the orders that are ticked in the list.
 
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
+use serde_json::{Map, Value, json};
 use shop::ids::OrderId;
 use shop::order::{Tracking, queries};
 use shop::storefront::storefront;
@@ -13,7 +13,7 @@ use shopnode_app::lists::list_orders;
 use shopnode_app::orders::doubts::{self, LeftOut};
 use shopnode_app::orders::packing::{label_slips, named_orders, packing_list};
 use shopnode_app::orders::shipments::ship_orders;
-use shopnode_files::tracking_list;
+use shopnode_files::{tracking_list, tracking_list_as_written};
 use shopnode_gateway::Problem;
 use shopnode_pages::see_other;
 
@@ -105,7 +105,7 @@ pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
         Ok(sent) => sent,
         Err(problem) => {
             let screen = screen(&page, named(&page, form.text("_listed")).await?).await?;
-            return Ok(screen.with_form(&form, Some(problem)).into_response());
+            return Ok(screen.and(kept_tracking(&form)).with_form(&form, Some(problem)).into_response());
         }
     };
     let mut failures = Vec::new();
@@ -123,6 +123,32 @@ pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
         return Ok(see_other(&done(format!("/console/orders?view=to_ship&count={shipped}"), "shipped")));
     }
     Ok(screen(&page, left).await?.and(json!({"failures": failures, "shipped": shipped})).into_response())
+}
+
+/// Returns the tracking that the rows of a refused form start with, and whether they have all of its file, which the browser drops.
+/// The form itself keeps what was typed over that.
+fn kept_tracking(form: &Form) -> Value {
+    let file = form.files("list").next().and_then(|file| tracking_list_as_written(&file.bytes).ok());
+    let mut is_file_kept =
+        file.as_ref().is_some_and(|rows| rows.iter().all(|row| shown_revision(form, row.0).is_some()));
+    let untouched = |field: &str| if form.is_changed(field) { "" } else { form.text(field) };
+    let is_cleared = |field: &str| form.is_changed(field) && form.text(field).is_empty();
+    let mut kept = Map::new();
+    for number in form.all("_revisions").filter_map(|pair| pair.split_once(' ')?.0.parse::<u64>().ok()) {
+        let number_field = format!("tracking/={number}");
+        let carrier_field = format!("carriers/={number}");
+        let is_typed = form.is_changed(&number_field) && !form.text(&number_field).is_empty();
+        let tracking = match file.iter().flatten().find(|row| row.0 == number && !is_typed) {
+            Some((_, tracking)) => {
+                // A field that was cleared stays empty.
+                is_file_kept &= !is_cleared(&number_field) && !is_cleared(&carrier_field);
+                json!(tracking)
+            }
+            None => json!({"number": untouched(&number_field), "carrier": untouched(&carrier_field)}),
+        };
+        kept.insert(number.to_string(), tracking);
+    }
+    json!({"kept": kept, "is_file_kept": is_file_kept})
 }
 
 /// Returns the ticked orders with their tracking. If the page lists no orders, the file names them.
@@ -154,6 +180,8 @@ fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
                 );
                 return Err(wrong(&format!("/{field}"), detail.into()));
             }
+            // A corrected file replaces what an earlier one has left in the row.
+            Some(found) if !form.is_changed(&field) => Some(found),
             found if typed.is_empty() => found,
             _ if carrier.is_empty() => return Err(wrong("/carrier", detail!("fill in this field").into())),
             _ => Some(Tracking { carrier: carrier.to_owned(), number: typed.to_owned(), url: None }),

@@ -196,6 +196,10 @@ impl Object for Fields {
                     .is_some_and(|(form, _)| form.all(name).any(|ticked| ticked == value))
                     .into())
             }
+            "had_file" => {
+                let (name,): (&str,) = from_args(arguments)?;
+                Ok(self.sent.as_ref().is_some_and(|(form, _)| form.files(name).next().is_some()).into())
+            }
             "spare" => {
                 let (list, least): (&str, Option<usize>) = from_args(arguments)?;
                 Ok(self.spare(list, least.unwrap_or(0)).into())

@@ -199,6 +199,11 @@ impl Form {
         self.typed.values.get(name).map_or("", |value| value.trim())
     }
 
+    /// Returns whether a field differs from what the page has put into it.
+    pub fn is_changed(&self, name: &str) -> bool {
+        self.typed.seen.iter().any(|field| field.0 == name && self.typed.is_changed(field))
+    }
+
     /// Returns the values of all checked boxes with a name.
     pub fn all(&self, name: &str) -> impl Iterator<Item = &str> {
         self.text(name).lines()
