@@ -123,3 +123,18 @@ async fn taking_back_the_first_edit_of_the_automatic_home_page_leaves_no_draft()
         assert_eq!(api(&harness, "GET /admin/v1/design", Value::Null).await["has_draft"], has_draft);
     }
 }
+
+#[tokio::test]
+async fn a_collection_is_chosen_by_its_title() {
+    let harness = shop(false);
+    let (mut browser, _) = owner(&harness, "ada@example.com").await;
+    api(&harness, "POST /admin/v1/categories", json!({"title": "Kitchen & Table", "slug": "kitchen"})).await;
+    api(&harness, "PUT /admin/v1/pages/2027", json!({"title": "Plans"})).await;
+    let page = browser.open("/console/theme?page=/pages/2027").await;
+    let page = press(&mut browser, &page, "add:product_row", &[]).await;
+    let field = "pages/2027/1/settings/products";
+    let refused = press(&mut browser, &page, "save", &[(field, "Garden")]).await;
+    assert!(refused.text.contains("No collection is called"), "{}", refused.text);
+    press(&mut browser, &refused, "save", &[(field, "kitchen & table")]).await;
+    assert_eq!(design(&harness, "/draft").await["pages"]["2027"][1]["settings"]["products"], "kitchen");
+}

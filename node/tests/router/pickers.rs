@@ -55,3 +55,12 @@ async fn the_last_collection_and_the_last_page_are_found() {
         );
     }
 }
+
+#[tokio::test]
+async fn the_filter_of_products_takes_the_title_of_a_collection() {
+    let harness = large_shop().await;
+    let page = open(&harness, "/console/products?category=rACK+99").await;
+    has(&page, &["Collection: Rack 99", "category=shelf-99"]);
+    let unknown = harness.admin("GET /console/products?category=Rack+999", &[], "").await;
+    has(&unknown.text, &["No collection is called"]);
+}

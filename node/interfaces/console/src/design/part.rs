@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use shop::catalog::Slug;
 use shop::design::{BODY, Design, Section, Values, default_home};
+use shopnode_api_types::design::{Declarations, SectionType};
 use shopnode_api_types::storefront::redirect_key;
 use shopnode_gateway::visit::split_language;
 
@@ -37,6 +38,12 @@ impl Place {
             Place::Content(slug) => Some(format!("pages/{slug}")),
             Place::WithoutSections => None,
         }
+    }
+
+    /// Splits the name of a field, without what [`Place::list`] returns.
+    fn steps<'a>(&self, field: &'a str) -> Vec<&'a str> {
+        let own = self.list().and_then(|list| field.strip_prefix(&format!("{list}/")));
+        own.unwrap_or(field).split('/').collect()
     }
 }
 
@@ -84,8 +91,7 @@ impl Part {
 
     /// Sets the value of a field. Returns `None` if its name leads nowhere.
     pub fn set(&mut self, place: &Place, field: &str, value: Value) -> Option<()> {
-        let own = place.list().and_then(|list| field.strip_prefix(&format!("{list}/")));
-        let steps = Vec::from_iter(own.unwrap_or(field).split('/'));
+        let steps = place.steps(field);
         let (values, name) = match &steps[..] {
             ["settings", name @ ..] => (&mut self.settings, name),
             [at, "settings", name @ ..] => (&mut self.section(at)?.settings, name),
@@ -107,6 +113,18 @@ impl Part {
             _ => return None,
         }
         Some(())
+    }
+
+    /// Returns whether a field has the slugs of collections.
+    pub fn takes_collections(&self, place: &Place, field: &str, declared: &Declarations) -> bool {
+        let kind = |at: &str| declared.sections.get(&self.sections.get(at.parse::<usize>().ok()?)?.kind);
+        let (settings, name) = match place.steps(field)[..] {
+            ["settings", name] => (Some(declared.settings.as_slice()), name),
+            [at, "settings", name] => (kind(at).map(|kind| kind.settings.as_slice()), name),
+            [at, "blocks", _, name] => (kind(at).map(SectionType::block_settings), name),
+            _ => return false,
+        };
+        settings.into_iter().flatten().any(|setting| setting.name == name && setting.kind.shows_catalogue())
     }
 
     fn section(&mut self, at: &str) -> Option<&mut TypedSection> {

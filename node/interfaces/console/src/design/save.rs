@@ -14,7 +14,7 @@ use shopnode_theme::format::encoded;
 use super::PATH;
 use super::part::{Part, Place, previewed_path};
 use super::screen::{newest_products, screen, with_frame};
-use crate::kit::{Form, Page, malformed};
+use crate::kit::{Form, Page, collection_called, malformed};
 
 /// The URLs of the form's files, by the name of their field.
 type Uploaded = BTreeMap<String, String>;
@@ -53,6 +53,27 @@ async fn upload(form: &Form, uploaded: &mut Uploaded) -> Result<(), Problem> {
     result
 }
 
+/// Replaces the titles in a field by slugs. What it had before stays, even if that collection is gone.
+async fn resolve_collections(
+    page: &Page,
+    field: &str,
+    before: &Value,
+    after: &mut Value,
+) -> Result<(), Problem> {
+    let items = match after {
+        Value::Array(items) => items.as_mut_slice(),
+        one => std::slice::from_mut(one),
+    };
+    for item in items {
+        let is_old = before.as_array().is_some_and(|old| old.contains(item));
+        // The storefront has `all` without a record.
+        let Some(name) = item.as_str().filter(|name| !is_old && *name != "all") else { continue };
+        let slug = collection_called(page, name).await?;
+        *item = slug.map_err(|detail| Problem::at(Code::InvalidValue, format!("/{field}"), detail))?.into();
+    }
+    Ok(())
+}
+
 /// Returns the query that tells the editor what to show next.
 async fn save(page: &Page, form: &Form, base: &Part, uploaded: &Uploaded) -> Result<String, Problem> {
     let place = &Place::of(page);
@@ -66,9 +87,14 @@ async fn save(page: &Page, form: &Form, base: &Part, uploaded: &Uploaded) -> Res
     }
     let declarations = design::declarations(&form.call).await?.value;
     let mut typed = base.clone();
-    let files = uploaded.iter().map(|(field, url)| (field.as_str(), json!(url)));
-    for (field, value) in form.changes()?.into_iter().map(|change| (change.name, change.after)).chain(files) {
-        typed.set(place, field, value).ok_or_else(malformed)?;
+    for mut change in form.changes()? {
+        if base.takes_collections(place, change.name, &declarations) {
+            resolve_collections(page, change.name, &change.before, &mut change.after).await?;
+        }
+        typed.set(place, change.name, change.after).ok_or_else(malformed)?;
+    }
+    for (field, url) in uploaded {
+        typed.set(place, field, json!(url)).ok_or_else(malformed)?;
     }
     let mut mine = if verb == "undo" { part(form, "_earlier")? } else { typed.clone() };
     let next = match (verb, object.split_once(':')) {

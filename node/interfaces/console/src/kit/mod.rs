@@ -15,7 +15,7 @@ use shopnode_pages::StaffForms;
 
 pub use self::form::{Form, done, malformed};
 pub use self::page::{Page, Screen};
-pub use self::pickers::{Words, listed_collections, listed_pages, matching_collections};
+pub use self::pickers::{Words, collection_called, listed_collections, listed_pages, matching_collections};
 pub use self::texts::{keyed, with_keyed};
 
 /// The form of a product with 2,048 variants is about half as large.

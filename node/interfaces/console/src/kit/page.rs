@@ -91,6 +91,11 @@ impl Page {
         self.query.get(name).map(String::as_str)
     }
 
+    /// Replaces a parameter, also in the page's links.
+    pub fn set_parameter(&mut self, name: &str, value: String) {
+        self.query.insert(name.to_owned(), value);
+    }
+
     /// Returns the path with the query, without the frame's parameters.
     pub fn here(&self) -> String {
         let query = query_text(self.query.iter().filter(|(name, _)| !OF_THE_FRAME.contains(&name.as_str())));

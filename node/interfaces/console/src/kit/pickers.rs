@@ -7,6 +7,7 @@ use shop::derived::Derived;
 use shop::pagination::{Found, MAX_LIMIT};
 use shop::storefront::{Pages, blogs, pages};
 use shop::user::Scope;
+use shop::{Detail, detail};
 use shopnode_api_types::storefront::ContentPageSummary;
 use shopnode_gateway::{App, Problem};
 use shopnode_theme::blog_title;
@@ -73,6 +74,27 @@ impl Title {
     }
 }
 
+impl CollectionTitles {
+    /// An exact slug comes before a title, and that before a slug in another case.
+    fn slug_of(&self, name: &str) -> Result<String, Detail> {
+        let has_slug = |slug: &str| self.0.iter().any(|it| it.slug.as_str() == slug);
+        if has_slug(name) {
+            return Ok(name.to_owned());
+        }
+        let lower_case = name.to_lowercase();
+        let mut titled = self.0.iter().filter(|it| it.title.lower_case == lower_case);
+        match (titled.next(), titled.next()) {
+            (Some(only), None) => Ok(only.slug.to_string()),
+            (Some(_), Some(_)) => Err(detail!(
+                "several collections are called {name:?}: enter the name in the address of one",
+                name
+            )),
+            (None, _) if has_slug(&lower_case) => Ok(lower_case),
+            (None, _) => Err(detail!("no collection is called {name:?}", name)),
+        }
+    }
+}
+
 impl Derived for CollectionTitles {
     type Source = Categories;
 
@@ -102,6 +124,18 @@ pub fn matching_collections(
         Some(read.map(|collection| (it.slug.clone(), collection)))
     });
     Found::of(records, MAX_LIMIT)
+}
+
+/// Returns the slug of the collection with this slug or title, or why there is none. A member who may not see collections
+/// gets what they have typed.
+pub async fn collection_called(page: &Page, name: &str) -> Result<Result<String, Detail>, Problem> {
+    let name = name.to_owned();
+    if !page.may(Scope::CatalogRead) {
+        return Ok(Ok(name));
+    }
+    let app = page.call.app.clone();
+    let read = page.call.read(move |view| Ok(app.derived.get::<CollectionTitles>(view)?.slug_of(&name)));
+    Ok(read.await?.value)
 }
 
 /// Returns the slugs and titles of the collections, by title, or `None` if they are too many to list.

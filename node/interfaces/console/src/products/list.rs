@@ -18,12 +18,14 @@ use shopnode_gateway::Problem;
 use storage::View;
 
 use super::{MAX_SHOWN, choices};
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, collection_called, done};
 
 type Listed = (ProductId, Arc<IndexedProduct>);
 
-pub async fn show(page: Page) -> Result<Screen, Problem> {
+pub async fn show(mut page: Page) -> Result<Screen, Problem> {
+    let resolved = resolve_collection(&mut page).await;
     let rows = async {
+        resolved?;
         let CountedPage { data, next_cursor, count, count_capped } = indexed_products(&page, &[]).await?;
         let currency = page.settings.currency;
         let sees_stock = page.may(Scope::StockRead);
@@ -36,6 +38,14 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     };
     let screen = page.list("products/list.html", rows.await)?;
     Ok(screen.and(choices(&page).await?).and(json!({"views": list_views(&page.call, "products").await?})))
+}
+
+/// Replaces a title in the filter by its slug, which the export and saved views need too.
+async fn resolve_collection(page: &mut Page) -> Result<(), Problem> {
+    let Some(name) = page.parameter("category") else { return Ok(()) };
+    let slug = collection_called(page, name).await?;
+    page.set_parameter("category", slug.map_err(|detail| Problem::new(Code::InvalidParameter, detail))?);
+    Ok(())
 }
 
 /// Returns the products that the parameter `ids` names, or else a page of those that match the query.
