@@ -259,3 +259,19 @@ async fn a_held_form_names_its_page_and_says_when_it_has_expired() {
         assert!(late.status == 400 && late.text.contains("This form has expired"), "{}", late.text);
     }
 }
+
+#[tokio::test]
+async fn stock_is_found_by_a_part_of_its_sku() {
+    let harness = shop(false);
+    let (mut browser, _) = owner(&harness, ADA).await;
+    api(&harness, "POST /admin/v1/locations", json!({"name": "Main"})).await;
+    let variant = json!({"sku": "BENCH-999", "prices": [{"amount": 100, "currency": "EUR"}]});
+    api(&harness, "POST /admin/v1/products", json!({"title": "Seat", "variants": [variant]})).await;
+    api(&harness, "POST /admin/v1/stock/set", json!({"sku": "BENCH-999", "on_hand": 10})).await;
+    for (words, parameter) in [("NCH-999", "q"), ("seat", "product")] {
+        let page = browser.page(&format!("/console/stock?q={words}")).await;
+        assert!(page.contains("BENCH-999") && page.contains("1 result"), "{page}");
+        let export = page.split_once("/console/exports/stock").unwrap().1.split_once('"').unwrap().0;
+        assert!(export.contains(&format!("{parameter}={words}")), "{export}");
+    }
+}
