@@ -159,6 +159,22 @@ async fn the_storefront_and_the_console_show_a_third_level() {
 }
 
 #[tokio::test]
+async fn only_long_submenus_fold() {
+    let shop = Shop::open().await;
+    let links = |count: usize| vec![json!({"title": "Tea", "url": "/search"}); count];
+    let main = json!([
+        {"title": "Short", "links": links(8)},
+        {"title": "Long", "links": links(9)},
+        {"title": "Deep", "links": [{"title": "Inner", "url": "/search", "links": links(8)}]},
+    ]);
+    shop.admin("PATCH /admin/v1/storefront", json!({"menus": {"main": main}})).await;
+    let page = shop.browser().page("/").await;
+    let menu = between(&page, "id=\"menu\"", "</nav>");
+    has(menu, &["<summary aria-label=\"Long\">", "<summary aria-label=\"Deep\">"]);
+    assert_eq!(menu.matches("<details").count(), 2, "{menu}");
+}
+
+#[tokio::test]
 async fn a_new_link_gets_its_submenu_before_it_is_saved() {
     let shop = Shop::open().await;
     let main = json!([{"title": "Shop", "url": "/collections/all"}]);
