@@ -33,6 +33,7 @@ async fn forms_show_only_the_collections_that_are_chosen_or_found() {
     let found = submit(&harness, &blank, "product", &search).await.text;
     has(&found, &["value=\"shelf-7\" checked", "Rack 7", "value=\"shelf-1\"", "More collections match"]);
     assert_eq!(found.matches("value=\"shelf-").count(), 1 + 20);
+    has(&found, &["Rack 7 <small class=\"quiet\">/collections/shelf-7</small>"]);
     let typed = [("title", "Glass"), ("details/categories", "shelf-1")];
     let saved = open(&harness, &send(&harness, &found, "product", &typed).await).await;
     has(&saved, &["value=\"shelf-7\" checked", "value=\"shelf-1\" checked"]);
