@@ -147,7 +147,8 @@ async fn the_storefront_and_the_console_show_a_third_level() {
     has(between(&page, "<footer", "</footer>"), &nested);
     let form = shop.harness.admin("GET /console/menus", &[], "").await.text;
     has(&form, &["value=\"Green\"", "Add to the submenu of Shop", "Add to the submenu of Tea"]);
-    has(&form, &["value=\"more:menus/main/0/links/0/links\" aria-label=\"Add to the submenu of Tea\""]);
+    let button = "value=\"more:menus/main/0/links/0/links\" aria-label=\"Add to the submenu of Tea\"";
+    has(&form.replace("&#x2f;", "/"), &[button]);
 
     let renamed = json!({"title": "Teas", "url": "/search"});
     let emptied = json!({"title": "Tea", "url": "/search", "links": []});
