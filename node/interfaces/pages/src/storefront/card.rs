@@ -20,6 +20,8 @@ use super::visit::{Dependencies, Visit};
 const MAX_SWATCHES: usize = 6;
 /// Among this many variants in stock, a card looks for the one that will last longest.
 const MAX_COMPARED_VARIANTS: usize = 8;
+/// A variant with so many units is unlikely to sell out while a page is cached, so the search ends there.
+const LASTING_UNITS: u32 = 10;
 /// The products in one row of a wide screen.
 const ROW: usize = 4;
 
@@ -74,7 +76,8 @@ impl Card {
         let mut swatches = Vec::new();
         for variant in matching.variants {
             offers.extend(offered.offer(variant)?);
-            if in_stock.len() < MAX_COMPARED_VARIANTS {
+            let has_lasting = in_stock.last().is_some_and(|(units, _)| *units >= LASTING_UNITS);
+            if !has_lasting && in_stock.len() < MAX_COMPARED_VARIANTS {
                 let units = offered.units_in(offered.view, variant)?;
                 in_stock.extend((units > 0).then_some((units, variant)));
             }
