@@ -181,6 +181,7 @@ impl Follower {
             let is_last = self.shared.wishes().stop_by.is_some();
             let (batch, position) = self.read_batch()?;
             if !batch.is_empty() {
+                writer.pace_checkpoints(self.pace.allows_large_batch())?;
                 self.write(&mut writer, &batch, &position)?;
                 changed_at = Some(began);
             }

@@ -24,10 +24,13 @@ use crate::{Error, checksums, search};
 const SETTINGS: &str = "PRAGMA secure_delete = ON; PRAGMA synchronous = NORMAL;";
 /// A rebuild mostly appends, so its cache is 4 MiB. Sorting an index takes as much again.
 const BUILDING: &str = "PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;";
-/// Lets readers work beside the writer. The journal is copied into the file, and cut back, at about 16 MiB, which is also the
-/// size of the cache.
-const FOLLOWING: &str = "PRAGMA journal_mode = WAL; PRAGMA cache_size = -16384;
-    PRAGMA wal_autocheckpoint = 4096; PRAGMA journal_size_limit = 16777216;";
+/// Lets readers work beside the writer. The cache has 16 MiB, and the journal is cut back to that size.
+const FOLLOWING: &str =
+    "PRAGMA journal_mode = WAL; PRAGMA cache_size = -16384; PRAGMA journal_size_limit = 16777216;";
+/// The journal is copied into the file at this many pages, 1 MiB. The log's writes, and so orders, wait while the disk takes it.
+const CHECKPOINT_PAGES: u32 = 256;
+/// The same in a backlog, where pages that change often should be copied rarely.
+const BACKLOG_CHECKPOINT_PAGES: u32 = 4096;
 /// How long a purge waits for readers, and the time until the next attempt.
 const PURGE_WAIT: Duration = Duration::from_millis(250);
 const PURGE_AGAIN: Duration = Duration::from_secs(2);
@@ -158,6 +161,12 @@ impl Writer {
             self.db.execute_batch("ROLLBACK")?;
         }
         written
+    }
+
+    /// Sets how much the next updates gather in the journal.
+    pub fn pace_checkpoints(&self, has_backlog: bool) -> Result<(), Error> {
+        let pages = if has_backlog { BACKLOG_CHECKPOINT_PAGES } else { CHECKPOINT_PAGES };
+        Ok(self.db.pragma_update(None, "wal_autocheckpoint", pages)?)
     }
 
     /// Makes the daily sums follow a time zone.
