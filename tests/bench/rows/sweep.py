@@ -58,11 +58,12 @@ def run(bench: Bench) -> list[Figure]:
     variants. The reads are each GET of the API's document, with each value of its filters, and each route of the pages. The lines of the orders, carts and
     drafts that they show are variants of the largest products. A write does the same job in both shops.
 
-    One client repeats each request for a quarter of a second. A read that exceeds a bound is then repeated for three seconds, and those figures count.
-    If it still delays orders, three such runs take turns with runs without it, and their median counts. *CPU ms* is the median of the node's CPU time from the request to its response; for a write, until the read model has the change. *Growth* is the
-    large shop's time divided by the usual one's, and by the growth of the job: that of the response for exports, feeds and the largest products, and 10 for
-    reports and searches that read all orders or log lines of a period. *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the client. The table has the worst lines by growth, by
-    order delay and by memory, and the run prints all.
+    One client repeats each request for a quarter of a second. A read that exceeds a bound is then repeated for three seconds, and those figures
+    count. If it still delays orders, three such runs take turns with runs without it, and their median counts. *CPU ms* is the median of the node's
+    CPU time from the request to its response; for a write, until the read model has the change. *Growth* is the large shop's time divided by the
+    usual one's, and by the growth of the job: that of the response for exports, feeds and the largest products, and 10 for reports and searches that
+    read all orders or log lines of a period. *Order delay* is the 99th percentile of the orders in the large shop, divided by that without the
+    client. The table has the worst lines by growth, by order delay and by memory, and the run prints all.
 
     Last, with the cache on, a guest views 200 collections at random. After each 100 views, one size of a product in one of them sells out.
 
