@@ -156,16 +156,31 @@ pub fn product<'a>(
     Some(script(&Document { listing, shared }))
 }
 
+#[derive(Serialize)]
+#[serde(tag = "@type", rename_all = "camelCase")]
+struct BreadcrumbList<'a> {
+    #[serde(rename = "@context")]
+    context: &'static str,
+    item_list_element: Vec<ListItem<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(tag = "@type")]
+struct ListItem<'a> {
+    position: u32,
+    name: &'a str,
+    item: String,
+}
+
 /// Returns the way from the home page through `links` to the current page.
 pub fn breadcrumbs(visit: &Visit, links: &[MenuLink], current: &str) -> String {
     let home = (visit.frame.name.as_str(), Some(visit.frame.link("/")));
     let steps = [home].into_iter().chain(links.iter().map(|link| (link.title.as_str(), link.url.clone())));
-    let item = |(position, (name, url)): (u32, (&str, Option<String>))| {
+    let items = (1..).zip(steps.chain([(current, None)])).map(|(position, (name, url))| {
         let url = url.unwrap_or_else(|| visit.frame.link(&visit.path));
-        json!({"@type": "ListItem", "position": position, "name": name, "item": visit.absolute(&url)})
-    };
-    let items: Vec<_> = (1..).zip(steps.chain([(current, None)])).map(item).collect();
-    script(&json!({"@context": CONTEXT, "@type": "BreadcrumbList", "itemListElement": items}))
+        ListItem { position, name, item: visit.absolute(&url) }
+    });
+    script(&BreadcrumbList { context: CONTEXT, item_list_element: items.collect() })
 }
 
 pub fn shop(visit: &Visit) -> Vec<String> {
