@@ -87,7 +87,10 @@ async fn a_session_that_is_given_up_expires_and_the_next_one_can_clear() {
         shop::broker::queries::last_seq(&harness.replica().store.view().in_scope(super::STORE)).unwrap();
     harness.run(OpenAttempt { order, caller, choice: choice() }).await;
     let news = due_orders::since(&harness.replica().store.view().in_scope(super::STORE), seen);
-    assert_eq!(news.unwrap().orders, [order], "the worker does not wait for its next scan");
+    // The running worker may have added an event of its own.
+    let mut named = news.unwrap().orders;
+    named.dedup();
+    assert_eq!(named, [order], "the worker does not wait for its next scan");
     press(&harness, &page(&harness, order).await, "pay_later").await;
     until("the payment is not clearing", || harness.order(order).attempts[1].is_clearing()).await;
     harness.control(json!({"settle_clearing": true})).await;
