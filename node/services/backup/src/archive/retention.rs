@@ -8,6 +8,8 @@ use shopnode_base::config::Backup as Settings;
 use super::Point;
 
 const DAY_MILLIS: u64 = 86_400_000;
+/// The newest backup and the one before it stay under any schedule.
+const MIN_KEPT: usize = 2;
 
 /// What is no longer needed.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -26,6 +28,15 @@ pub(super) fn expired(backups: &[Point], settings: &Settings, now: Timestamp) ->
     kept.extend(first_of_each(backups, month, settings.keep_months, now));
     let older = backups[..start].iter().copied();
     Expired { backups: older.filter(|backup| !kept.contains(backup)).collect(), log: backups[start].index }
+}
+
+/// Returns the time by which backups expire. It lags behind `now` while that would leave fewer of the newest `backups`
+/// than the schedule makes in `keep_days`, so a leap of the clock or a long stop removes nothing at once.
+pub(super) fn expiry_time(backups: &[Point], settings: &Settings, now: Timestamp) -> Timestamp {
+    let scheduled = (settings.keep_days * 24).checked_div(settings.every_hours).unwrap_or(0);
+    let count = (scheduled as usize).max(MIN_KEPT);
+    let Some(oldest) = backups.get(backups.len().saturating_sub(count)) else { return now };
+    now.min(oldest.at.plus_millis(u64::from(settings.keep_days) * DAY_MILLIS))
 }
 
 /// Returns whether a moment lies before the days of which everything is kept.
@@ -79,7 +90,7 @@ fn month(at: Timestamp) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{DAY_MILLIS, Expired, Point, Settings, Timestamp, expired};
+    use super::{DAY_MILLIS, Expired, Point, Settings, Timestamp, expired, expiry_time};
 
     /// Backs up and prunes every day, from 1 January to 20 June. Returns the days that are left.
     fn kept(settings: &Settings) -> Vec<String> {
@@ -88,7 +99,8 @@ mod tests {
         for day in 0..171 {
             let at = start.plus_millis(day * DAY_MILLIS);
             backups.push(Point { index: day, at });
-            let Expired { backups: old, log } = expired(&backups, settings, at.plus_millis(1));
+            let time = expiry_time(&backups, settings, at.plus_millis(1));
+            let Expired { backups: old, log } = expired(&backups, settings, time);
             assert!(log == 0 || log == day - u64::from(settings.keep_days));
             backups.retain(|backup| !old.contains(backup));
         }
@@ -103,6 +115,21 @@ mod tests {
         assert_eq!(kept(&Settings::default()), [&older[..], &days].concat());
         assert_eq!(kept(&Settings { keep_weeks: 0, keep_months: 0, ..Settings::default() }), days);
         assert_eq!(kept(&Settings { keep_days: 0, ..Settings::default() }).len(), 171);
+    }
+
+    #[test]
+    fn after_a_leap_backups_expire_only_as_new_ones_replace_them() {
+        let settings = Settings { keep_weeks: 0, keep_months: 0, ..Settings::default() };
+        let mut backups = Vec::new();
+        for day in (100..110).chain(475..485) {
+            let at = Timestamp::from_millis(day * DAY_MILLIS);
+            backups.push(Point { index: day, at });
+            let old = expired(&backups, &settings, expiry_time(&backups, &settings, at)).backups;
+            backups.retain(|backup| !old.contains(backup));
+            assert!(old.len() <= 2, "{day}: {old:?}");
+            assert!(day < 106 || backups.len() >= 7, "{day}: {backups:?}");
+        }
+        assert_eq!(backups[0].index, 477);
     }
 
     #[test]

@@ -15,7 +15,7 @@ use super::plan::Until;
 use super::replay::Step;
 use super::segment::{MAX_SEGMENT_IMAGES, Segment};
 use super::timeline::{ROOT, Run, SegmentName, Timeline};
-use super::{FailedTest, Point};
+use super::{FailedTest, Point, retention};
 use crate::bucket::RetryPolicy;
 use crate::create::{CapturedState, create};
 use crate::error::BackupError;
@@ -165,6 +165,11 @@ impl ArchiveWriter {
         self.add_files(point.index, &pieces, read)?;
         self.add_deleted_images(point, &deleted)?;
         Ok(point)
+    }
+
+    /// Returns the time to prune by. It is `now`, unless too few backups would be left.
+    pub fn expiry_time(&self, now: Timestamp) -> Result<Timestamp, BackupError> {
+        Ok(retention::expiry_time(&self.timeline.backups()?, &self.service.settings, now))
     }
 
     /// Removes what has expired, in this timeline and in the shop's earlier ones.
