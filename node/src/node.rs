@@ -411,6 +411,8 @@ async fn found_cluster(
         .map_err(|error| advised(error, identity.node, directory.root()))?;
     let found = async {
         replica.ready(READY_WITHIN).await?;
+        // After a long stop the clock may need a confirmation, which only a node that serves can get.
+        replica.host.fall_back_to_log_time(true);
         let credentials = Credentials::within(&directory.secrets());
         establish(&replica, config, identity.node, seal, &clock, &credentials).await
     };

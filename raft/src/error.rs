@@ -111,8 +111,8 @@ pub enum SubmitError {
     TooLarge { bytes: usize, limit: usize },
     /// The clock of this node cannot be believed. Nothing was proposed.
     #[error(
-        "this node's clock is {} s ahead of the last log entry, and no majority of the voters' clocks \
-         agrees with it; run `shopctl clock list`, then correct the clocks that are wrong or confirm one \
+        "this node's clock is {} s ahead of the last log entry, and nothing confirms \
+         it; run `shopctl clock list`, then correct the clocks that are wrong or confirm one \
          that is correct",
         .ahead.as_secs()
     )]

@@ -165,7 +165,7 @@ impl Host {
     /// stamp.
     pub fn excessive_clock_skew(&self) -> Option<Duration> {
         let inner = &self.inner;
-        inner.stamper.excessive_skew(inner.clock.now_ms(), inner.is_sole_voter())
+        inner.stamper.excessive_skew(inner.clock.as_ref(), inner.is_sole_voter())
     }
 
     /// Confirms this node's clock, because a majority of the voters' clocks show the same time. However far

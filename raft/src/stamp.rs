@@ -12,7 +12,7 @@
 //!
 //! A cluster that was switched off looks like a clock that runs ahead. Only the other voters' clocks show the
 //! difference: see [`crate::Host::confirm_clock_by_majority`]. Without them an operator must confirm the clock: see
-//! [`crate::Host::confirm_clock`].
+//! [`crate::Host::confirm_clock`]. A sole voter has no other clocks to ask, and goes by [`Clock::is_synchronized`].
 
 use std::{sync::Mutex, time::Duration};
 
@@ -27,6 +27,11 @@ pub trait Clock: Send + Sync + 'static {
 
     /// Fresh random bytes.
     fn seed(&self) -> [u8; 16];
+
+    /// Whether a time service agrees with this clock. It is asked only about a leap, so it may be slow.
+    fn is_synchronized(&self) -> bool {
+        false
+    }
 }
 
 /// The limits of how far ahead of the log a clock may be. Beyond them its node refuses to stamp.
@@ -34,14 +39,14 @@ pub trait Clock: Send + Sync + 'static {
 pub struct Skew {
     /// The limit with other voters. They can lead instead of a node whose clock is doubtful.
     pub with_peers: Duration,
-    /// The limit for a sole voter. No other node could lead, and downtime looks the same as a clock that runs
-    /// ahead. So only absurd values are refused.
+    /// The limit for a sole voter whose clock is not synchronized. No other node could lead, and downtime looks the
+    /// same as a clock that runs ahead. So it allows for a holiday.
     pub alone: Duration,
 }
 
 impl Default for Skew {
     fn default() -> Self {
-        Skew { with_peers: Duration::from_secs(3600), alone: Duration::from_secs(400 * 24 * 3600) }
+        Skew { with_peers: Duration::from_secs(3600), alone: Duration::from_secs(31 * 24 * 3600) }
     }
 }
 
@@ -125,7 +130,11 @@ impl Stamper {
     }
 
     /// Returns how far the clock is ahead of the last stamp, if that is more than allowed.
-    pub(crate) fn excessive_skew(&self, now_ms: u64, alone: bool) -> Option<Duration> {
+    pub(crate) fn excessive_skew(&self, clock: &dyn Clock, alone: bool) -> Option<Duration> {
+        self.beyond_limit(clock.now_ms(), alone).filter(|_| !(alone && clock.is_synchronized()))
+    }
+
+    fn beyond_limit(&self, now_ms: u64, alone: bool) -> Option<Duration> {
         let known = self.lock();
         let unexplained = Duration::from_millis(now_ms.saturating_sub(known.time_ms));
         let allowed = if alone { self.skew.alone } else { self.skew.with_peers };
@@ -135,13 +144,12 @@ impl Stamper {
     }
 
     pub(crate) fn stamp(&self, clock: &dyn Clock, alone: bool) -> Result<Stamp, SubmitError> {
-        let now_ms = clock.now_ms();
-        match self.excessive_skew(now_ms, alone) {
+        match self.excessive_skew(clock, alone) {
             Some(_) if self.lock().falls_back => {
                 Ok(Stamp { now_ms: self.log_time_ms(0), seed: clock.seed() })
             }
             Some(ahead) => Err(SubmitError::ClockAhead { ahead }),
-            None => Ok(Stamp { now_ms: self.log_time_ms(now_ms), seed: clock.seed() }),
+            None => Ok(Stamp { now_ms: self.log_time_ms(clock.now_ms()), seed: clock.seed() }),
         }
     }
 
@@ -168,6 +176,20 @@ mod tests {
         }
     }
 
+    struct Synchronized(u64);
+
+    impl Clock for Synchronized {
+        fn now_ms(&self) -> u64 {
+            self.0
+        }
+        fn seed(&self) -> [u8; 16] {
+            [3; 16]
+        }
+        fn is_synchronized(&self) -> bool {
+            true
+        }
+    }
+
     const HOUR_MS: u64 = 3_600_000;
 
     fn check_stamp(stamper: &Stamper, now_ms: u64, accepted: bool) {
@@ -189,7 +211,17 @@ mod tests {
         check(t, t + HOUR_MS + 1, false, false);
         check(t, t - HOUR_MS, false, true); // behind
         check(t, t + 48 * HOUR_MS, true, true); // a sole voter that was off for two days
-        check(t, t + 401 * 24 * HOUR_MS, true, false);
+        check(t, t + 31 * 24 * HOUR_MS, true, true);
+        check(t, t + 32 * 24 * HOUR_MS, true, false);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_sole_voter_believes_a_synchronized_clock() {
+        let t = 1_000 * HOUR_MS;
+        let stamper = Stamper::new(Skew::default(), t);
+        let clock = Synchronized(t + 730 * 24 * HOUR_MS);
+        assert_eq!(stamper.stamp(&clock, true).map(|stamp| stamp.now_ms), Ok(clock.0));
+        assert!(stamper.stamp(&clock, false).is_err(), "the other voters' clocks are better evidence");
     }
 
     /// The clock advances while the node waits, so uptime never explains the difference at the start.

@@ -82,6 +82,8 @@ async fn within(root: &Path, config: &Config, email: &str) -> Result<Secret> {
             "this node cannot change the shop without other nodes: start it, and run {with_key}"
         );
         replica.ready(READY_WITHIN).await?;
+        // The link expires by this clock, however long the shop was off.
+        replica.host.confirm_clock();
         submit(&replica, email).await
     };
     let invited = invited.await;

@@ -11,6 +11,12 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use shop::Timestamp;
 use shop::ids::RequestId;
 
+/// The kernel's error grows to this many microseconds while no time service corrects it. `timedatectl` has the same
+/// limit.
+const MAX_KERNEL_ERROR_US: libc::c_long = 16_000_000;
+/// A node that starts before the time service has corrected the machine's clock is off by minutes.
+const MAX_SYNCHRONIZED_OFFSET_S: u64 = 3_600;
+
 /// The operating system gave no randomness. Operations that need an unguessable value must fail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("cannot get random bytes from the operating system")]
@@ -25,24 +31,47 @@ pub fn thread_cpu_time() -> Duration {
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
+/// Returns the kernel's time in seconds since the Unix epoch, if a time service keeps it right.
+#[allow(unsafe_code, reason = "the standard library cannot ask this")]
+fn synchronized_time_s() -> Option<u64> {
+    // SAFETY: the structure has only integers, for which zero is valid.
+    let mut state: libc::timex = unsafe { std::mem::zeroed() };
+    // SAFETY: without any mode, adjtimex(2) changes nothing, and only writes to the structure.
+    let result = unsafe { libc::adjtimex(&raw mut state) };
+    (result >= 0 && state.maxerror < MAX_KERNEL_ERROR_US).then_some(state.time.tv_sec as u64)
+}
+
 /// A clock in milliseconds since the Unix epoch: the wall time at start plus what the monotonic clock has measured
 /// since.
 #[derive(Debug, Clone, Copy)]
 pub struct SystemClock {
     started_at_ms: u64,
     started: Instant,
+    /// Replaces the kernel's answer to [`SystemClock::is_synchronized`], in tests.
+    assumed_synchronized: Option<bool>,
 }
 
 impl SystemClock {
     /// Starts the clock. This is the only time that it reads the wall clock.
     pub fn start() -> SystemClock {
-        SystemClock { started_at_ms: wall_ms(), started: Instant::now() }
+        SystemClock { started_at_ms: wall_ms(), started: Instant::now(), assumed_synchronized: None }
     }
 
     /// Returns a clock that is ahead of the wall clock by `ahead_ms`.
     pub fn ahead_by(ahead_ms: i64) -> SystemClock {
         let right = SystemClock::start();
         SystemClock { started_at_ms: right.started_at_ms.saturating_add_signed(ahead_ms), ..right }
+    }
+
+    /// Returns this clock as one that is synchronized or not, whatever the machine's is.
+    pub fn assume_synchronized(self, is_synchronized: bool) -> SystemClock {
+        SystemClock { assumed_synchronized: Some(is_synchronized), ..self }
+    }
+
+    /// Returns whether a time service keeps the machine's clock right, and this clock shows about the same time.
+    pub fn is_synchronized(&self) -> bool {
+        let agrees = |time_s: u64| time_s.abs_diff(self.now_ms() / 1_000) < MAX_SYNCHRONIZED_OFFSET_S;
+        self.assumed_synchronized.unwrap_or_else(|| synchronized_time_s().is_some_and(agrees))
     }
 
     /// Returns the current time, which never goes back.
@@ -65,6 +94,10 @@ impl SystemClock {
 impl raft::Clock for SystemClock {
     fn now_ms(&self) -> u64 {
         SystemClock::now_ms(self)
+    }
+
+    fn is_synchronized(&self) -> bool {
+        SystemClock::is_synchronized(self)
     }
 
     /// Ends the process when there is no randomness: ids from a made-up seed would collide, and ids stay for ever.
@@ -151,6 +184,13 @@ mod tests {
         check(0);
         check(30 * hour);
         check(-30 * hour);
+    }
+
+    #[test]
+    fn a_clock_that_differs_from_the_kernels_is_not_synchronized() {
+        for ahead_ms in [7_200_000, -7_200_000] {
+            assert!(!SystemClock::ahead_by(ahead_ms).is_synchronized());
+        }
     }
 
     #[test]

@@ -144,8 +144,12 @@ impl Cluster {
         self.restart_with_clock(id, 0).await;
     }
 
-    /// Starts a node with a clock that is ahead by `ahead_ms`.
+    /// Starts a node with a synchronized clock that is ahead by `ahead_ms`, as if that time had passed.
     pub async fn restart_with_clock(&mut self, id: NodeId, ahead_ms: i64) {
+        self.restart_with(id, SystemClock::ahead_by(ahead_ms).assume_synchronized(true)).await;
+    }
+
+    pub async fn restart_with(&mut self, id: NodeId, clock: SystemClock) {
         let config = Config::default();
         let metrics = Metrics::new().unwrap();
         let began = Instant::now();
@@ -153,7 +157,6 @@ impl Cluster {
             let transport = self.transport(id);
             let member = &mut self.members[id as usize - 1];
             let identity = Identity { node: id, cluster: None };
-            let clock = SystemClock::ahead_by(ahead_ms);
             member.clock = clock;
             let opened =
                 Replica::open(&config, &identity, &member.directory, transport, clock, &metrics).await;

@@ -479,6 +479,8 @@ pub async fn begin<T>(
     let replica = Replica::open(config, &identity, directory, transport, clock, &metrics).await?;
     let begun = async {
         replica.ready(READY_WITHIN).await?;
+        // The state may be of any age, and no node serves yet that could get a confirmation.
+        replica.host.confirm_clock();
         end_jobs(&replica.store, &replica.proposer, backed_up_by).await?;
         first_commands(&replica).await
     };

@@ -67,6 +67,10 @@ fn origin() -> BackupOrigin {
 }
 
 pub async fn open(root: &Path) -> (DataDir, Replica) {
+    open_with(root, SystemClock::start()).await
+}
+
+async fn open_with(root: &Path, clock: SystemClock) -> (DataDir, Replica) {
     let directory = match DataDir::is_initialised(root) {
         true => DataDir::open(root).unwrap(),
         false => {
@@ -76,7 +80,6 @@ pub async fn open(root: &Path) -> (DataDir, Replica) {
         }
     };
     let config = Config::default();
-    let clock = SystemClock::start();
     let metrics = Metrics::new().unwrap();
     let replica =
         Replica::open(&config, &Identity::FIRST, &directory, Arc::new(Isolated), clock, &metrics).await;
@@ -189,6 +192,25 @@ async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
     drop((replica, _directory));
     let (_directory, replica) = open(&new).await;
     assert!(replica.store.scrub().unwrap().is_clean());
+    replica.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_of_any_age_is_restored() {
+    let home = tempfile::tempdir().unwrap();
+    let file = home.path().join("old.shopbackup");
+    let long_ago = SystemClock::ahead_by(-420 * 86_400_000);
+    let (directory, replica) = open_with(&home.path().join("old"), long_ago).await;
+    let seal = SealKey::create(&directory.secrets()).unwrap();
+    replica.proposer.run(Actor::System, category("tea")).await.unwrap();
+    write(&replica.store, &seal, &file);
+    replica.close().await;
+
+    let new = home.path().join("new");
+    restoring(&file, &new).run().await.unwrap();
+    let (_directory, replica) = open_with(&new, SystemClock::start().assume_synchronized(false)).await;
+    let again = replica.proposer.run(Actor::System, category("tea")).await.unwrap();
+    assert_eq!(again.result.unwrap_err().code, shop::Code::AlreadyExists);
     replica.close().await;
 }
 

@@ -33,8 +33,7 @@ use crate::WorkerContext;
 use crate::fixtures::order_by_card;
 use crate::supervisor::Supervisor;
 
-/// Longer than the longest retention period, which is 30 days, and less than a clock may be ahead before it is
-/// refused.
+/// Longer than the longest retention period, which is 30 days.
 const AWAY_MILLIS: i64 = 40 * 24 * 60 * 60 * 1_000;
 
 /// The records that a sweep reads.

@@ -61,6 +61,14 @@ replace! {
         Some(0)
     }
 
+    fn adjtimex(state: *mut libc::timex) -> c_int {
+        let now = with(|world| world.read_clock(true))?;
+        let is_right = with(|world| world.machines[world.machine()].offset_ms == 0)?;
+        (*state).time.tv_sec = now.as_secs() as i64;
+        (*state).maxerror = if is_right { 0 } else { 16_000_000 };
+        Some(0)
+    }
+
     fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec) -> c_int {
         threads::wait(None, limit(time, flags == libc::TIMER_ABSTIME)).map(|_| 0)
     }
