@@ -16,10 +16,10 @@ use crate::{
     machine::{Entry, Machine},
     observer::Observer,
     progress::{AppliedPoint, Progress},
-    stamp::Stamper,
+    stamp::{Stamper, is_leap},
     tables::{
-        AppliedRecord, LastApplied, LastStamp, Members, MembersRecord, Settings, SettingsRecord, StampRecord,
-        active_version,
+        AppliedRecord, LastApplied, LastLeap, LastStamp, Members, MembersRecord, Settings, SettingsRecord,
+        StampRecord, active_version,
     },
     types::{
         Action, Command, LeaderId, LogId, Outcome, RaftEntry, SnapshotMeta, StoredMembership, TypeConfig,
@@ -52,6 +52,7 @@ pub(crate) struct AppliedState {
     pub log_id: Option<LogId>,
     pub membership: StoredMembership,
     pub now_ms: u64,
+    leap_ms: Option<u64>,
     active_version: u32,
 }
 
@@ -68,6 +69,7 @@ impl AppliedState {
             log_id,
             membership,
             now_ms: view.get::<LastStamp>(&())?.map_or(0, |record| record.now_ms),
+            leap_ms: view.get::<LastLeap>(&())?.map(|record| record.now_ms),
             active_version: active_version(view)?,
         })
     }
@@ -82,6 +84,9 @@ impl AppliedState {
         }
         if self.now_ms != before.now_ms {
             txn.put::<LastStamp>(&(), &StampRecord { now_ms: self.now_ms })?;
+        }
+        if let Some(now_ms) = self.leap_ms.filter(|_| self.leap_ms != before.leap_ms) {
+            txn.put::<LastLeap>(&(), &StampRecord { now_ms })?;
         }
         if self.active_version != before.active_version {
             txn.put::<Settings>(&(), &SettingsRecord { active_version: self.active_version })?;
@@ -152,6 +157,9 @@ impl Applier {
         let at = AppliedState::read(&store.view())?;
         versions.check(at.active_version)?;
         let stamper = Arc::new(stamper(at.now_ms));
+        if let Some(leap_ms) = at.leap_ms {
+            stamper.observe_leap(leap_ms);
+        }
         let applier = Applier { machine, store, progress, stamper: stamper.clone(), observer, versions, at };
         applier.publish_stamp_and_version();
         applier.progress.replace(applier.at.applied());
@@ -237,6 +245,10 @@ impl Applier {
         is_awaited: bool,
     ) -> Result<Outcome, Fault> {
         let Command { stamp, action } = command;
+        if is_leap(self.at.now_ms, stamp.now_ms) {
+            self.at.leap_ms = Some(stamp.now_ms);
+            self.stamper.observe_leap(stamp.now_ms);
+        }
         self.at.now_ms = self.at.now_ms.max(stamp.now_ms);
         match action {
             Action::Checkpoint => Ok(Outcome::default()),

@@ -168,6 +168,17 @@ impl Host {
         inner.stamper.excessive_skew(inner.clock.as_ref(), inner.is_sole_voter())
     }
 
+    /// Returns whether the time has leaped by days, and may be wrong. Whatever cannot be undone must wait meanwhile.
+    /// A synchronized clock, an operator's confirmation or a day without another leap ends the doubt.
+    pub fn doubts_time(&self) -> bool {
+        self.inner.stamper.doubts_time(self.inner.clock.as_ref())
+    }
+
+    /// Sets whether this node's clock agrees with that of another node which is synchronized or confirmed.
+    pub fn set_clock_vouched(&self, is_vouched: bool) {
+        self.inner.stamper.set_vouched(is_vouched);
+    }
+
     /// Confirms this node's clock, because a majority of the voters' clocks show the same time. However far
     /// the clock is ahead of the log, that time has really passed.
     pub fn confirm_clock_by_majority(&self) {

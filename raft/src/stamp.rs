@@ -13,12 +13,28 @@
 //! A cluster that was switched off looks like a clock that runs ahead. Only the other voters' clocks show the
 //! difference: see [`crate::Host::confirm_clock_by_majority`]. Without them an operator must confirm the clock: see
 //! [`crate::Host::confirm_clock`]. A sole voter has no other clocks to ask, and goes by [`Clock::is_synchronized`].
+//!
+//! A leap that is accepted may still be wrong, so the time stays in doubt for a while: see [`crate::Host::doubts_time`].
 
 use std::{sync::Mutex, time::Duration};
 
 use tokio::time::Instant;
 
 use crate::{error::SubmitError, types::Stamp};
+
+const HOUR_MS: u64 = 3_600_000;
+/// A longer gap between two stamps is a leap. It exceeds [`DOUBT_MS`], so a shop that is idle while it waits does not
+/// leap again.
+const MAX_GAP_MS: u64 = 48 * HOUR_MS;
+/// How long the time after a leap is in doubt, if nothing vouches for it.
+const DOUBT_MS: u64 = 24 * HOUR_MS;
+/// Evidence for a clock says nothing about a log that is further ahead of it.
+const MAX_LOG_AHEAD_MS: u64 = HOUR_MS;
+
+/// Returns whether the time leaps between two stamps. The first stamp of a log follows 0, and is no leap.
+pub(crate) fn is_leap(before_ms: u64, after_ms: u64) -> bool {
+    before_ms > 0 && after_ms.saturating_sub(before_ms) > MAX_GAP_MS
+}
 
 /// The node's clock and source of randomness. No other clock or randomness reaches the log.
 pub trait Clock: Send + Sync + 'static {
@@ -65,6 +81,10 @@ struct KnownTime {
     at: Instant,
     /// Whether an operator has confirmed the clock.
     confirmed: bool,
+    /// Whether the clock agrees with that of a node which is synchronized or confirmed.
+    vouched: bool,
+    /// The stamp at which the time last leaped.
+    leap_ms: Option<u64>,
     /// Whether a doubtful clock is ignored instead of refused.
     falls_back: bool,
     /// A stamp, and when it was seen. It is replaced only by a stamp that is ahead of [`KnownTime::earliest_ms`],
@@ -87,6 +107,8 @@ impl Stamper {
             time_ms: last_stamp_ms,
             at: Instant::now(),
             confirmed: false,
+            vouched: false,
+            leap_ms: None,
             falls_back: false,
             floor: (last_stamp_ms, Instant::now()),
         };
@@ -102,6 +124,28 @@ impl Stamper {
         if stamp_ms > known.earliest_ms() {
             known.floor = (stamp_ms, Instant::now());
         }
+    }
+
+    pub(crate) fn observe_leap(&self, stamp_ms: u64) {
+        self.lock().leap_ms = Some(stamp_ms);
+    }
+
+    pub(crate) fn set_vouched(&self, vouched: bool) {
+        self.lock().vouched = vouched;
+    }
+
+    /// Returns whether the time has just leaped, or would with the next stamp, and nothing shows that it is right.
+    pub(crate) fn doubts_time(&self, clock: &dyn Clock) -> bool {
+        let clock_ms = clock.now_ms();
+        let known = self.lock();
+        let log_ms = known.earliest_ms();
+        let will_leap = known.stamp_ms > 0 && is_leap(log_ms, clock_ms);
+        let is_recent = |leap_ms: u64| log_ms.max(clock_ms).saturating_sub(leap_ms) < DOUBT_MS;
+        if !will_leap && !known.leap_ms.is_some_and(is_recent) {
+            return false;
+        }
+        let is_clock_right = known.confirmed || known.vouched || clock.is_synchronized();
+        !is_clock_right || log_ms.saturating_sub(clock_ms) > MAX_LOG_AHEAD_MS
     }
 
     /// Returns the time that a command would get now, if the clock shows `clock_ms`.
@@ -190,8 +234,6 @@ mod tests {
         }
     }
 
-    const HOUR_MS: u64 = 3_600_000;
-
     fn check_stamp(stamper: &Stamper, now_ms: u64, accepted: bool) {
         let got = stamper.stamp(&Manual(AtomicU64::new(now_ms)), false);
         assert_eq!(got.is_ok(), accepted, "{now_ms}: {got:?}");
@@ -222,6 +264,28 @@ mod tests {
         let clock = Synchronized(t + 730 * 24 * HOUR_MS);
         assert_eq!(stamper.stamp(&clock, true).map(|stamp| stamp.now_ms), Ok(clock.0));
         assert!(stamper.stamp(&clock, false).is_err(), "the other voters' clocks are better evidence");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_leap_is_in_doubt_until_there_is_evidence_or_a_day_has_passed() {
+        let before = 1_000 * HOUR_MS;
+        let after = before + 20 * 24 * HOUR_MS;
+        let clock = |now_ms| Manual(AtomicU64::new(now_ms));
+        let stamper = Stamper::new(Skew::default(), before);
+        assert!(!stamper.doubts_time(&clock(before + MAX_GAP_MS)));
+        assert!(stamper.doubts_time(&clock(after)), "the next command would leap");
+        stamper.observe_leap(after);
+        stamper.observe(after);
+        assert!(stamper.doubts_time(&clock(after + DOUBT_MS - 1)));
+        assert!(!stamper.doubts_time(&clock(after + DOUBT_MS)));
+        assert!(!stamper.doubts_time(&Synchronized(after)));
+        assert!(stamper.doubts_time(&Synchronized(before)), "the clock was corrected, and the log was not");
+        for vouched in [true, false] {
+            stamper.set_vouched(vouched);
+            assert_eq!(stamper.doubts_time(&clock(after)), !vouched);
+        }
+        stamper.confirm();
+        assert!(!stamper.doubts_time(&clock(after)));
     }
 
     /// The clock advances while the node waits, so uptime never explains the difference at the start.

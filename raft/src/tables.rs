@@ -4,6 +4,7 @@
 //! | --- | --- | --- |
 //! | `0x01` | the last applied entry | local: each node writes its own, in the batch that it describes |
 //! | `0x02` | the members at that point | local: a snapshot carries them in its header |
+//! | `0x03` | the stamp at which the time last leaped | local: it is no input of apply, and a snapshot lacks it |
 //! | `0x10` | the last stamp | replicated |
 //! | `0x11` | the settings of the cluster | replicated |
 
@@ -75,6 +76,16 @@ pub(crate) struct MembersRecord {
     pub stored: Vec<u8>,
 }
 versioned!(MembersRecord, 1);
+
+/// The last stamp that was far ahead of the one before. It is stored so that a restart does not end the doubt about it.
+pub(crate) struct LastLeap;
+
+impl Table for LastLeap {
+    const PREFIX: u8 = 0x03;
+    const NAME: &'static str = "raft_last_leap";
+    type Key = ();
+    type Value = StampRecord;
+}
 
 /// The last stamp, after clamping.
 pub(crate) struct LastStamp;

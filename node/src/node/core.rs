@@ -94,6 +94,10 @@ impl Health for Node {
         shop::Timestamp::from_millis(self.replica.host.log_time_ms())
     }
 
+    fn doubts_time(&self) -> bool {
+        self.replica.host.doubts_time()
+    }
+
     fn active_version(&self) -> u32 {
         self.replica.host.active_version()
     }

@@ -446,7 +446,11 @@ async fn work(node: &Arc<Node>, app: App, workers: &mut Option<Workers>) -> Resu
     reach_served_version(node, drop).await?;
     *workers = Some(start_workers(node, &app)?);
     let copies = Copies::within(node.directory.root());
-    tokio::join!(Finalizer::new(node.clone()).run(), way_back::serve(node, &app), copies.expire(node.clock));
+    tokio::join!(
+        Finalizer::new(node.clone()).run(),
+        way_back::serve(node, &app),
+        copies.expire(node.clock, &node.replica.host)
+    );
     Ok(())
 }
 

@@ -103,6 +103,11 @@ impl WorkerContext {
         Timestamp::from_millis(self.replica.host.log_time_ms()).max(self.clock.now())
     }
 
+    /// Returns whether [`WorkerContext::now`] has leaped and may be wrong. Pruning, deletion and cancellation wait meanwhile.
+    pub fn doubts_time(&self) -> bool {
+        self.replica.host.doubts_time()
+    }
+
     /// Returns the machine's time, which other systems share. The shop's time is ahead after a wrong clock.
     pub fn wall_time(&self) -> Timestamp {
         self.clock.now()

@@ -84,7 +84,7 @@ impl MetaPurchases {
     async fn expire(&mut self, context: &WorkerContext, fence: &Fence) -> Result<Pass, WorkerError> {
         let (due, after) = self.expiry;
         let now = context.now();
-        if Instant::now() < due {
+        if Instant::now() < due || context.doubts_time() {
             return Ok(Pass::Idle);
         }
         let page: Vec<(u64, Purchase)> = context

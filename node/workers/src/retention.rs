@@ -64,6 +64,10 @@ enum Stage {
 }
 
 impl Stage {
+    fn deletes(self) -> bool {
+        !matches!(self, Stage::FailedRefunds | Stage::GuestOrders | Stage::Ledgers | Stage::PreOrders)
+    }
+
     /// Returns whether `next` continues the same scan through many records.
     fn walks_on_to(self, next: Stage) -> bool {
         matches!(
@@ -264,6 +268,9 @@ impl Reconciler for Retention {
                 return Ok(Pass::Idle);
             }
             let stage = self.stage.unwrap_or(Stage::FailedRefunds);
+            if stage.deletes() && context.doubts_time() {
+                return Ok(Pass::Idle);
+            }
             let began = Instant::now();
             self.stage = self.step(stage, context, fence).await?;
             if let Some(next) = self.stage {

@@ -39,7 +39,7 @@ pub async fn watch(app: App) {
 /// Reports for each upload that is due at `now` whether something names it.
 pub async fn expire(app: &App, now: Timestamp) -> Result<(), Problem> {
     let mut due = due(app, now).await?;
-    if due.is_empty() {
+    if due.is_empty() || app.health.doubts_time() {
         return Ok(());
     }
     catch_up(app).await?;

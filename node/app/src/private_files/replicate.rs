@@ -53,7 +53,7 @@ async fn expire_uploads(app: &App) -> Result<(), Problem> {
     let uploads =
         app.read_local(|view| Ok(view.scan::<FileUploads>(Span::all()).collect::<Result<Vec<_>, _>>()?));
     for (id, upload) in uploads.await?.value {
-        if upload.expires_at <= app.clock.now() {
+        if upload.expires_at <= app.clock.now() && !app.health.doubts_time() {
             let command = CancelUpload { id, if_expired: true };
             let deadline = Instant::now() + SUBMIT_TIMEOUT;
             app.submit_as(Actor::Worker, app.fresh_request()?, command, deadline).await?;

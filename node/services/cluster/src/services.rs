@@ -74,6 +74,11 @@ pub trait Health: Send + Sync + 'static {
     /// Returns the time that a command would get now. It is ahead of this node's clock after any node's clock was ahead.
     fn shop_time(&self) -> shop::Timestamp;
 
+    /// Returns whether the shop's time has leaped and may be wrong. Nothing may be deleted for its age meanwhile.
+    fn doubts_time(&self) -> bool {
+        false
+    }
+
     /// Returns the time since this node last heard from its leader or, if it leads, from a majority. `None` before
     /// the first contact.
     fn silence(&self) -> Option<Duration>;

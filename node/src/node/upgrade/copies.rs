@@ -90,11 +90,12 @@ impl Copies {
     }
 
     /// Deletes each copy when its time is over. It never returns.
-    pub async fn expire(self, clock: SystemClock) {
+    pub async fn expire(self, clock: SystemClock, host: &raft::Host) {
         loop {
             let copies = self.clone();
-            if let Ok(Err(error)) =
-                tokio::task::spawn_blocking(move || copies.remove_expired(clock.now())).await
+            if !host.doubts_time()
+                && let Ok(Err(error)) =
+                    tokio::task::spawn_blocking(move || copies.remove_expired(clock.now())).await
             {
                 tracing::error!(
                     error = format!("{error:#}"),

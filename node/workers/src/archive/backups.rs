@@ -123,7 +123,9 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     holder.progress.backed_up(point);
     info!(index = point.index, "scheduled backup created");
     // Only logged, because credentials without the right to delete are a good idea.
-    if let Err(error) = writer.expiry_time(now).and_then(|time| writer.prune(time, goes_on)) {
+    if !holder.context.doubts_time()
+        && let Err(error) = writer.expiry_time(now).and_then(|time| writer.prune(time, goes_on))
+    {
         warn!(code = error.code(), %error, "expired backups were not removed");
     }
     if let Err(error) = writer.update_receipts(point, now) {

@@ -75,12 +75,14 @@ pub fn cut(orders: &mut Vec<OrderId>, limit: usize) -> Option<OrderId> {
     orders.last().copied().filter(|_| has_more)
 }
 
-/// Returns those of the orders that have work now. In the lanes of `queueing`, other calls wait for their turn.
+/// Returns those of the orders that have work now. In the lanes of `queueing`, other calls wait for their turn. No
+/// order expires while the time is in doubt.
 pub fn among(
     view: &View<'_>,
     orders: &[OrderId],
     now: Timestamp,
     queueing: &[Lane],
+    doubts_time: bool,
 ) -> Result<Vec<(OrderId, Urgency, Lane)>, Fault> {
     let mut due = Vec::new();
     for &id in orders {
@@ -91,6 +93,7 @@ pub fn among(
         match step {
             Some(Step::Capture { .. }) if lane.is_some() => due.push((id, Urgency::Urgent, lane)),
             None | Some(Step::Wait { .. }) => {}
+            Some(Step::Expire) if doubts_time => {}
             Some(Step::Authorize { call, .. })
                 if queries::attempt(&order, call.payment)
                     .is_some_and(|attempt| now.since(attempt.created_at) < BUYER_WAITS_MILLIS) =>

@@ -192,12 +192,15 @@ impl Payments {
         orders.truncate(self.orders_per_pass);
         let queueing = self.lanes.iter().filter(|(_, jobs)| jobs.waiting() > 0);
         let queueing = Vec::from_iter(queueing.map(|(lane, _)| lane.clone()));
+        let doubts_time = context.doubts_time();
         for orders in orders.chunks(ORDERS_PER_READ).map(<[_]>::to_vec) {
             let due = if orders.len() <= FEW_ORDERS {
-                context.read_blocking(|view| due_orders::among(view, &orders, now, &queueing))?
+                context.read_blocking(|view| due_orders::among(view, &orders, now, &queueing, doubts_time))?
             } else {
                 let queueing = queueing.clone();
-                context.read(move |view| due_orders::among(view, &orders, now, &queueing)).await?
+                context
+                    .read(move |view| due_orders::among(view, &orders, now, &queueing, doubts_time))
+                    .await?
             };
             for (order, urgency, lane) in due {
                 let Some(fence) = self.fences.of(&queue_of(order)).cloned() else { continue };

@@ -174,6 +174,7 @@ impl Work<'_> {
     async fn execute(&self, step: Step) -> Result<Progress, WorkerError> {
         match step {
             Step::Wait { .. } => return Ok(Progress::Wait),
+            Step::Expire if self.context.doubts_time() => return Ok(Progress::Wait),
             Step::Expire => {
                 self.submit(ExpireOrder { fence: self.fence.clone(), order: self.order }).await?;
             }

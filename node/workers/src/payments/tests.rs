@@ -223,12 +223,16 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
     let due = |now| {
         let view = harness.replica().store.view().in_scope(STORE);
         let scanned = due_orders::scan(&view, now, None, ORDERS_PER_PASS).unwrap();
-        due_orders::among(&view, &scanned.orders, now, &[]).unwrap()
+        due_orders::among(&view, &scanned.orders, now, &[], false).unwrap()
     };
     assert_eq!(
         (due(deadline.minus_millis(1)), due(deadline)),
         (vec![], vec![(unpaid, Urgency::Backlog, None)])
     );
+
+    let in_doubt =
+        harness.context().read_blocking(|view| due_orders::among(view, &[unpaid], deadline, &[], true));
+    assert!(in_doubt.unwrap().is_empty());
 
     harness.away(2 * 24 * 3_600_000).await;
     let (stop, worker) = harness.work();
@@ -266,8 +270,9 @@ async fn only_due_orders_get_a_job_and_a_waiting_buyer_is_urgent() {
     let mut named = due_orders::since(&view, 0).unwrap();
     named.orders.dedup();
     assert_eq!(named.orders.len(), 2);
-    let due =
-        |after_ms| due_orders::among(&view, &named.orders, named.at.plus_millis(after_ms), &[]).unwrap();
+    let due = |after_ms| {
+        due_orders::among(&view, &named.orders, named.at.plus_millis(after_ms), &[], false).unwrap()
+    };
     assert_eq!(due(0), [(by_card, Urgency::Urgent, None)]);
     assert_eq!(due(3 * 60_000), [(by_card, Urgency::Backlog, None)]);
 }

@@ -1,7 +1,7 @@
 //! Tests of retention. A shop is filled, stopped for longer than any record is kept, and filled again: one
 //! sweep deletes the old records. Another test completes the indexes of orders.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use shop::actor::Caller;
 use shop::broker::Events;
@@ -13,11 +13,12 @@ use shop::email::{Delivery, Enqueue, Item, Kind, Notifications, QUEUE as MAILS, 
 use shop::idempotency::{Replies, RepliesByEpoch};
 use shop::ids::{CartId, OrderId, RequestId};
 use shop::inventory::CreateLocation;
-use shop::lease::{Fence, TakeLease};
+use shop::lease::{Fence, TakeLease, lease};
 use shop::order::{self, CancelOrder, GuestOrders, guest_orders_are_indexed};
 use shop::payment::{self, PaymentsByState, State};
 use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, Money, Outcome, Timestamp};
+use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Config;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::peers::Condition;
@@ -28,7 +29,7 @@ use storage::{Read, Span};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::{INDEXED_PER_STEP, Retention};
+use super::{INDEXED_PER_STEP, QUEUE, Retention};
 use crate::WorkerContext;
 use crate::fixtures::order_by_card;
 use crate::supervisor::Supervisor;
@@ -145,6 +146,31 @@ async fn what_is_old_goes_and_what_is_not_stays() {
         events: filled.events.into_iter().filter(is_young).collect(),
     };
     assert_eq!(kept(&replica), young);
+    drop(replica);
+    cluster.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nothing_goes_after_a_doubtful_leap_until_the_clock_is_confirmed() {
+    let mut cluster = Cluster::over_quic(1).await;
+    for to in FIRST_VERSION + 1..=VERSIONS.most {
+        run(cluster.replica(1), RaiseActiveVersion { to, program: "test".into() }).await;
+    }
+    let oldest = kept(cluster.replica(1)).replies[0];
+    cluster.stop(1).await;
+    cluster.restart_with(1, SystemClock::ahead_by(AWAY_MILLIS / 2).assume_synchronized(false)).await;
+    let replica = cluster.replica(1).clone();
+    replica.ready(LIMIT).await.unwrap();
+
+    let (stop, supervisor) = start(&cluster, &replica);
+    let has_lease = || lease(&replica.store.view().in_scope(STORE), QUEUE).unwrap().is_some();
+    until("the worker does not start", has_lease).await;
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    assert!(kept(&replica).replies.contains(&oldest));
+    replica.host.confirm_clock();
+    until("old responses stay", || !kept(&replica).replies.contains(&oldest)).await;
+    stop.cancel();
+    supervisor.await.unwrap();
     drop(replica);
     cluster.close().await;
 }

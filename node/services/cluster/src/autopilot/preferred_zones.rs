@@ -125,7 +125,7 @@ async fn candidates(replica: &Replica, snapshot: &ClusterSnapshot) -> anyhow::Re
 async fn ask(replica: &Replica, id: NodeId, rank: usize) -> Option<Candidate> {
     let report = replica.peers.brief_status(id).await.ok()?;
     let health = health_if_fit(&report.condition)?;
-    let clock_ms = replica.peers.clock(id, Instant::now() + CLOCK_LIMIT).await.ok()?;
+    let clock_ms = replica.peers.clock(id, Instant::now() + CLOCK_LIMIT).await.ok()?.now_ms;
     let setbacks = health.leaderships_ended.saturating_add(health.crashes);
     (clock_ms.abs_diff(replica.peers.own_clock()) <= MAX_OFFSET_MS).then_some(Candidate {
         id,

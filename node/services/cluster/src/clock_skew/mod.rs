@@ -67,6 +67,7 @@ impl ClockSkewWatch {
         self.log_step();
         let status = self.replica.host.status();
         let clocks = Clocks::ask(&self.replica, &self.clock, &status).await;
+        self.replica.host.set_clock_vouched(clocks.vouch_for_own());
         let comparison = compare(&clocks.readings);
         let offset = comparison.as_ref().map(|comparison| comparison.ahead_ms);
         self.metrics.clock.compared(clocks.readings.len() + 1, offset);

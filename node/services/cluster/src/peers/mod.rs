@@ -41,6 +41,7 @@ use tokio::time::Instant;
 
 pub(crate) use blobs::BlobServer;
 pub use blobs::{BlobClass, MAX_HASHES, named_pieces};
+pub use clock::{ClockCondition, ClockReport};
 pub use config::{ConfigReport, ConfigRequest, ConfigResponse};
 pub use finalization::Finalization;
 use forward_batcher::ForwardBatchers;

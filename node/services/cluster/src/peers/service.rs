@@ -199,7 +199,7 @@ impl Service for NodeService {
                     let answer = shared.answer_reads.get().ok_or("this node is not serving yet")?;
                     answer(question).await?.encode().ok_or_else(|| "the response is too long".to_owned())
                 }
-                kind::CLOCK => clock::answer(&body, shared.clock.now_ms()),
+                kind::CLOCK => clock::answer(&body, shared.clock.now_ms(), shared.clock_condition()),
                 kind::CONFIRM_CLOCK => clock::confirm(&body, &shared.host),
                 kind::USAGE => {
                     if let Some(handle) = shared.on_usage.get() {

@@ -156,7 +156,7 @@ async fn no_calls_are_spent_on_reads_at_the_rate_limit() {
     let seen_at = harness.order(id).attempts[0].sent.unwrap().touched_at;
     let due = |millis, queueing: &[Option<String>]| {
         let view = harness.replica().store.view().in_scope(super::STORE);
-        due_orders::among(&view, &[id], seen_at.plus_millis(millis), queueing).unwrap().len()
+        due_orders::among(&view, &[id], seen_at.plus_millis(millis), queueing, false).unwrap().len()
     };
     assert_eq!([due(50_000, &[]), due(50_000, &[None]), due(60_000, &[None])], [1, 0, 1]);
     harness.cluster.close().await;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use raft::Role;
 use shop::Actor;
+use shopnode_base::clock::SystemClock;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_telemetry::Metrics;
 use tokio_util::task::AbortOnDropHandle;
@@ -102,7 +103,7 @@ async fn accepted(cluster: &Cluster, by: u64, slug: &str) -> i64 {
     }
     // Another node may have applied it first.
     until("it is not applied here", || replica.host.status().last_stamp_ms > before).await;
-    replica.host.status().last_stamp_ms as i64 - shopnode_base::clock::SystemClock::start().now_ms() as i64
+    replica.host.status().last_stamp_ms as i64 - SystemClock::start().now_ms() as i64
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -166,5 +167,36 @@ async fn where_the_clocks_do_not_agree_an_operator_says_which_is_right() {
     assert!(late_ms.abs_diff(30 * DAY_MS) < 60_000, "{late_ms}");
     tokio::time::sleep(LOOK_EVERY * 20).await;
     assert_eq!(cluster.replica(2).host.leader(), Some(1), "the lead went from a clock that is confirmed");
+    cluster.close().await;
+}
+
+/// Starts all nodes again with clocks that are ahead, and that no time service confirms.
+async fn restart_unsynchronized(cluster: &mut Cluster, ahead_ms: i64) {
+    for id in cluster.ids() {
+        cluster.stop(id).await;
+    }
+    for id in cluster.ids() {
+        cluster.restart_with(id, SystemClock::ahead_by(ahead_ms).assume_synchronized(false)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_doubt_about_a_leap_outlasts_a_restart_and_one_confirmation_ends_it_everywhere() {
+    let (mut cluster, _network) = Cluster::cuttable(2).await;
+    accepted(&cluster, 1, "tea").await;
+    assert!(!cluster.replica(1).host.doubts_time());
+    let metrics = Metrics::new().unwrap();
+    restart_unsynchronized(&mut cluster, 20 * DAY_MS).await;
+    {
+        let _comparing: Vec<_> = cluster.ids().map(|id| compare(&cluster, id, &metrics)).collect();
+        for id in cluster.ids() {
+            accepted(&cluster, id, "coffee").await;
+        }
+    }
+    restart_unsynchronized(&mut cluster, 20 * DAY_MS).await;
+    assert!(cluster.ids().all(|id| cluster.replica(id).host.doubts_time()));
+    let _comparing = compare(&cluster, 2, &metrics);
+    cluster.replica(1).host.confirm_clock();
+    until("a node still doubts", || cluster.ids().all(|id| !cluster.replica(id).host.doubts_time())).await;
     cluster.close().await;
 }
