@@ -47,7 +47,9 @@ groups:
           summary: A node's data is corrupt or has diverged
           runbook: /usr/share/doc/shopnode/docs/monitoring.md#statewrong
       - alert: ClockWrong
-        expr: abs(shopnode_clock_offset_seconds) > 5 or shopnode_clock_refused == 1
+        expr: >-
+          abs(shopnode_clock_offset_seconds) > 5 or shopnode_clock_refused == 1 or shopnode_clock_doubted == 1
+          or abs(shopnode_clock_stepped_seconds) > 60 or shopnode_clock_behind_shop_seconds > 60
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -37,30 +37,36 @@ struct NodeClock {
     time: Option<String>,
     ahead_ms: Option<i64>,
     agreed: Option<bool>,
+    synchronized: Option<bool>,
 }
 
 fn tables(clocks: &Clocks) -> Vec<Table> {
-    let mut table = Table::new(&["NODE", "ROLE", "CLOCK", "AHEAD OF THE SHOP", "MAJORITY AGREES"]);
+    let mut table =
+        Table::new(&["NODE", "ROLE", "CLOCK", "AHEAD OF THE SHOP", "SYNCHRONIZED", "MAJORITY AGREES"]);
     for clock in &clocks.clocks {
         let role = match (clock.votes, clocks.leader == Some(clock.node)) {
             (true, true) => "voter, leader",
             (true, false) => "voter",
             (false, _) => "learner",
         };
-        let agreed = match clock.agreed {
-            Some(true) => Cell::text("yes").tone(Tone::Good),
-            Some(false) => Cell::text("no").tone(Tone::Bad),
-            None => Cell::text("-"),
-        };
         table.row(vec![
             Cell::number(clock.node),
             Cell::text(role),
             Cell::text(clock.time.as_deref().unwrap_or("does not respond")),
             Cell::text(clock.ahead_ms.map_or_else(|| "-".to_owned(), span)),
-            agreed,
+            verdict(clock.synchronized),
+            verdict(clock.agreed),
         ]);
     }
     vec![Table::details([("shop's time", Cell::text(&clocks.shop_time))]), table]
+}
+
+fn verdict(is_good: Option<bool>) -> Cell {
+    match is_good {
+        Some(true) => Cell::text("yes").tone(Tone::Good),
+        Some(false) => Cell::text("no").tone(Tone::Bad),
+        None => Cell::text("-"),
+    }
 }
 
 /// Returns a signed length of time, in the largest unit that is precise enough.

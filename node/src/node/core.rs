@@ -90,6 +90,10 @@ impl Health for Node {
         self.replica.peers.disk_reserve().refuses_data()
     }
 
+    fn refuses_clock(&self) -> bool {
+        self.replica.host.excessive_clock_skew().is_some()
+    }
+
     fn shop_time(&self) -> shop::Timestamp {
         shop::Timestamp::from_millis(self.replica.host.log_time_ms())
     }

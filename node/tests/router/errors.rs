@@ -71,7 +71,13 @@ async fn what_the_core_cannot_do_is_told_with_when_to_try_again() {
         let answer = harness.admin("POST /admin/v1/categories", &[], body).await;
         assert_eq!(answer.verdict(), (503, code.to_owned()));
         assert_eq!(answer.header("retry-after"), "1");
-        assert_eq!(harness.call("GET /readyz", &[], "").await.status, 503);
+        let ready = harness.call("GET /readyz", &[], "").await;
+        if code == "clock_ahead" {
+            // The operator must still reach the node, to confirm its clock.
+            assert!(ready.expect(200)["refuses"].as_str().unwrap().starts_with("clock_ahead: "));
+        } else {
+            assert_eq!(ready.status, 503);
+        }
         assert_eq!(harness.call("GET /livez", &[], "").await.status, 200);
     }
     *harness.core.refuse.lock().unwrap() = None;

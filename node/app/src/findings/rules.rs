@@ -1,6 +1,7 @@
 //! The health rules. Each is a function of plain values, so tests can check both sides of its threshold.
 
 pub mod backups;
+mod clock;
 mod floating;
 mod payments;
 mod replication;
@@ -77,6 +78,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     findings.extend(floating::apply(&cluster.floating));
     findings.extend(nodes().filter_map(|node| digest_differs(node, cluster)));
     findings.extend(clocks_apart(clocks));
+    findings.extend(clock::apply(clocks));
     findings.extend(nodes().filter_map(disk_low));
     findings.extend(nodes().flat_map(|node| certificates_end(node, work.https_lifetime_ms, now)));
     findings.extend(nodes().filter_map(|node| read_model(node, now)));

@@ -207,12 +207,18 @@ impl Core for Direct {
 
 impl Health for Direct {
     fn unready(&self) -> Vec<String> {
-        let refused = self.refuse.lock().unwrap().clone().filter(|error| *error != Unavailable::DiskFull);
+        let stays_ready =
+            |error: &Unavailable| matches!(error, Unavailable::DiskFull | Unavailable::ClockAhead(_));
+        let refused = self.refuse.lock().unwrap().clone().filter(|error| !stays_ready(error));
         refused.map(|error| format!("{error:?}")).into_iter().collect()
     }
 
     fn refuses_data(&self) -> bool {
         *self.refuse.lock().unwrap() == Some(Unavailable::DiskFull)
+    }
+
+    fn refuses_clock(&self) -> bool {
+        matches!(*self.refuse.lock().unwrap(), Some(Unavailable::ClockAhead(_)))
     }
 
     fn shop_time(&self) -> shop::Timestamp {

@@ -69,7 +69,7 @@ operations! {
     /// Confirms that a node's clock is correct, and makes that node the leader.
     ///
     /// Use this when the cluster rejects all commands (`clock_ahead`) because the voters' clocks disagree or too few voters
-    /// respond. The confirmation lasts until that node stops. The shop's time never moves back before a confirmed time, so
+    /// respond, or after the finding `time_doubted`. The confirmation lasts until that node stops. The shop's time never moves back before a confirmed time, so
     /// check the clock first.
     ConfirmClock: POST "/admin/v1/cluster/nodes/{id}/confirm-clock", Policy::only(ClusterWrite).recent(),
         (Named<NodeId>, MaybeJson<Empty>) -> 200 "The current time on each node": ClocksView;

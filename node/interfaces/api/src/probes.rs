@@ -24,15 +24,22 @@ pub fn routes(api: &mut Api) {
     api.add(op::Readyz, async |call, ()| {
         let reasons = call.app.health.unready();
         if reasons.is_empty() {
-            let refuses =
-                call.app.health.refuses_data().then(|| {
-                    format!("{}: orders and other new data, until disk space is freed", Code::DiskFull)
-                });
+            let refuses = refusal(&call.app);
             return json(StatusCode::OK, &ProbeView { refuses, ..ProbeView::ok() }, None);
         }
         Err(Problem::new(Code::NotReady, reasons.join("; ")).retry_after(1))
     });
     api.add(op::Metrics, |call, ()| scrape(call));
+}
+
+/// Returns what a node rejects although it is ready.
+fn refusal(app: &App) -> Option<String> {
+    if app.health.refuses_clock() {
+        let what = "all changes while this node leads, until its clock is corrected or confirmed";
+        return Some(format!("{}: {what}", Code::ClockAhead));
+    }
+    let what = "orders and other new data, until disk space is freed";
+    app.health.refuses_data().then(|| format!("{}: {what}", Code::DiskFull))
 }
 
 /// Counts the backlogs for the metrics that no other code keeps. One scrape counts at a time, and at most every 5 s. A

@@ -68,6 +68,9 @@ pub trait Health: Send + Sync + 'static {
     /// Returns whether requests that add data are rejected because the disks of the nodes are nearly full.
     fn refuses_data(&self) -> bool;
 
+    /// Returns whether this node's clock is so far ahead of the shop's time that it accepts no command while it leads.
+    fn refuses_clock(&self) -> bool;
+
     /// Returns the version of the rules by which commands are applied.
     fn active_version(&self) -> u32;
 

@@ -74,6 +74,10 @@ fn clocks(ahead_ms: &[Option<i64>]) -> ClocksView {
         time: None,
         ahead_ms: *ahead_ms,
         agreed: None,
+        synchronized: None,
+        refused: None,
+        doubted: None,
+        stepped_ms: None,
     };
     ClocksView { shop_time: NOW, leader: Some(1), clocks: ahead_ms.iter().enumerate().map(clock).collect() }
 }

@@ -155,6 +155,15 @@ pub struct ClockView {
     pub ahead_ms: Option<i64>,
     /// Whether the clock agrees with those of a majority of the voters, within an hour; null if only one node votes.
     pub agreed: Option<bool>,
+    /// Whether a time service agrees with the clock. This and the following fields are null if the node does not
+    /// report them.
+    pub synchronized: Option<bool>,
+    /// Whether the clock is so far ahead that the node rejects all changes while it leads.
+    pub refused: Option<bool>,
+    /// Whether the node doubts a leap of the time, and so cancels and deletes nothing for its age.
+    pub doubted: Option<bool>,
+    /// How far the machine's clock is ahead of the node's, in milliseconds. A node reads it only when it starts.
+    pub stepped_ms: Option<i64>,
 }
 
 /// A problem that needs an operator's attention.

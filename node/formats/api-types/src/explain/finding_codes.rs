@@ -30,6 +30,26 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Correct that machine's clock, then restart its node. `shopctl clock list` compares all clocks. With only two nodes, either clock may be wrong.",
     ),
     page(
+        "clock_stepped",
+        "A machine's clock was set, or the machine was suspended, after its node started",
+        "The node keeps the time that it started with. Check that the machine's clock is correct now, then restart the node.",
+    ),
+    page(
+        "clock_refused",
+        "The leader's clock is far ahead of the shop's time, so the shop rejects all changes",
+        "If the clock is wrong, correct it and restart the node. If the shop was really off for that long, synchronize the machine's clock, or run `shopctl clock confirm NODE`.",
+    ),
+    page(
+        "time_doubted",
+        "The shop's time has leaped by more than two days, and no clock is synchronized with it",
+        "The shop sells, but for a day it cancels no unpaid order and deletes nothing for its age. If the clock is wrong, correct it and restart the node. If it is correct, synchronize it, or run `shopctl clock confirm NODE`.",
+    ),
+    page(
+        "shop_time_ahead",
+        "The shop's time is ahead of the leader's clock",
+        "If that clock is behind, correct it and restart the node. Otherwise a clock was ahead earlier. The shop's time then runs at seven eighths of its speed until the clock has caught up. Orders, invoices and prices follow the shop's time.",
+    ),
+    page(
         "disk_low",
         "A node's disk is nearly full",
         "Free up disk space or enlarge the disk. Do not delete anything in the node's data directory. `shopctl node compact` shrinks the node's own files, but needs some free space to run.",

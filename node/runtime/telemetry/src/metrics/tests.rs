@@ -33,6 +33,8 @@ fn filled() -> Metrics {
     metrics.net.sample(&[peer(2, 1_500)]);
     metrics.clock.compared(3, Some(-250));
     metrics.clock.refused(true);
+    metrics.clock.doubted(true);
+    metrics.clock.stepped(-1_500);
     metrics.balance.spilled(Spilled::Answered);
     metrics.balance.for_peer(true);
     metrics.balance.set_aside.set(1);
@@ -125,6 +127,8 @@ fn every_family_has_help_and_type() {
         "shopnode_clocks_compared 3",
         "shopnode_clock_offset_seconds -0.25",
         "shopnode_clock_refused 1",
+        "shopnode_clock_doubted 1",
+        "shopnode_clock_stepped_seconds -1.5",
         r#"shopnode_commands_total{command="order.place",outcome="done"} 1"#,
         r#"shopnode_apply_duration_seconds_bucket{command="order.place",le="0.005"} 1"#,
         r#"shopnode_raft_role{role="leader"} 1"#,

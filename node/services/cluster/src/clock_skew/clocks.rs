@@ -63,12 +63,17 @@ impl Clocks {
         let clock = |member: &Member| {
             let time = self.time_of(member.id);
             let ahead = time.map(|time| i128::from(time) - i128::from(status.last_stamp_ms));
+            let condition = self.conditions.get(&member.id);
             ClockView {
                 node: member.id,
                 votes: member.voter,
                 time: time.map(Timestamp::from_millis),
                 ahead_ms: ahead.map(|ahead| ahead.clamp(i64::MIN.into(), i64::MAX.into()) as i64),
                 agreed: (voters > 1).then(|| self.agreed.contains(&member.id)),
+                synchronized: condition.map(|it| it.is_synchronized),
+                refused: condition.map(|it| it.is_refused),
+                doubted: condition.map(|it| it.is_doubted),
+                stepped_ms: condition.map(|it| it.stepped_ms),
             }
         };
         ClocksView {

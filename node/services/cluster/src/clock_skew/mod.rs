@@ -47,11 +47,21 @@ pub struct ClockSkewWatch {
     logged: Option<String>,
     /// Whether a step of the machine's clock was logged.
     logged_step: bool,
+    /// Whether the current doubt about the time was logged.
+    logged_doubt: bool,
 }
 
 impl ClockSkewWatch {
     pub fn new(replica: Replica, clock: SystemClock, metrics: Metrics) -> ClockSkewWatch {
-        ClockSkewWatch { replica, clock, metrics, wrong: 0, logged: None, logged_step: false }
+        ClockSkewWatch {
+            replica,
+            clock,
+            metrics,
+            wrong: 0,
+            logged: None,
+            logged_step: false,
+            logged_doubt: false,
+        }
     }
 
     /// Compares the clocks every `interval` until dropped.
@@ -68,6 +78,7 @@ impl ClockSkewWatch {
         let status = self.replica.host.status();
         let clocks = Clocks::ask(&self.replica, &self.clock, &status).await;
         self.replica.host.set_clock_vouched(clocks.vouch_for_own());
+        self.record_condition();
         let comparison = compare(&clocks.readings);
         let offset = comparison.as_ref().map(|comparison| comparison.ahead_ms);
         self.metrics.clock.compared(clocks.readings.len() + 1, offset);
@@ -92,6 +103,22 @@ impl ClockSkewWatch {
                 }
             }
         }
+    }
+
+    fn record_condition(&mut self) {
+        let condition = self.replica.peers.own_clock_condition();
+        if condition.is_doubted && !condition.is_refused && !self.logged_doubt {
+            tracing::warn!(
+                "the time has leaped by days, and no clock is synchronized with it: nothing is canceled or \
+                 deleted for a day. Run `shopctl clock list`, and confirm a clock that is correct"
+            );
+        }
+        self.logged_doubt = condition.is_doubted && !condition.is_refused;
+        let metrics = &self.metrics.clock;
+        metrics.synchronized(condition.is_synchronized);
+        metrics.doubted(condition.is_doubted);
+        metrics.stepped(condition.stepped_ms);
+        metrics.behind_shop(self.replica.host.log_time_ms().saturating_sub(self.clock.now_ms()));
     }
 
     /// Logs a step of the machine's wall clock. The node's own clock does not follow such a step.
@@ -125,8 +152,8 @@ impl ClockSkewWatch {
             self.log_once("no majority", || {
                 tracing::error!(
                     ahead_s,
-                    "this node's clock is far ahead of the log, and no majority of the voters' clocks \
-                     agrees with it: this node accepts no commands. Run `shopctl clock list`, and confirm \
+                    "this node's clock is far ahead of the log, and nothing confirms \
+                     it: this node accepts no commands. Run `shopctl clock list`, and confirm \
                      a clock that is correct"
                 );
             });
