@@ -130,7 +130,7 @@ impl RecordReconciler {
         self.use_identity(Identity::from_der(identity.cluster(), wanted, certificate, key)?)
     }
 
-    /// Renews the certificate when half of its lifetime is over, or when another authority signs now.
+    /// Renews the certificate when [`CertificateStatus::is_due`] says so.
     fn renew(&mut self) -> Result<()> {
         let identity = self.endpoint.identity();
         let view = self.node.replica.store.view().in_scope(STORE);

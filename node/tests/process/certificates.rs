@@ -121,21 +121,21 @@ fn a_node_that_was_off_for_longer_than_its_certificate_signs_another() {
     stop(second);
 }
 
-/// All machines were off for a season.
+/// All machines were off for a season, and one has run meanwhile with a clock that was 20 days ahead.
 #[test]
-fn nodes_whose_certificates_have_all_ended_meet_again() {
+fn nodes_without_a_valid_certificate_meet_again() {
     let (mut first, data) = two_nodes();
     let founder = first.directory("1");
     stop(first.node.take().unwrap());
-    for data in [&founder, &data] {
-        certify(data, data, long_ago());
-    }
+    certify(&founder, &founder, long_ago());
+    let day_ms = 24 * 3_600_000;
+    certify(&data, &data, Validity { from_ms: now_ms() + 20 * day_ms, until_ms: now_ms() + 50 * day_ms });
     first.node = Some(Running::start(&founder));
     let second = Running::start(&data);
     second.until_ready();
     takes_a_command(&second, &first.admin, "back");
     for data in [&founder, &data] {
-        assert!(validity(data).until_ms > now_ms());
+        assert!((validity(data).from_ms..validity(data).until_ms).contains(&now_ms()));
     }
     stop(second);
 }

@@ -20,11 +20,16 @@ pub struct CertificateStatus {
 }
 
 impl CertificateStatus {
-    /// Returns whether to renew the certificate: half of its lifetime is over, or another authority signs now.
+    /// Returns whether to renew the certificate: half of its lifetime is over, another authority signs now, or it is
+    /// not valid. One that was signed while the clock was ahead is not valid yet.
     pub fn is_due(&self, now_ms: u64) -> bool {
-        let is_signer_known = now_ms >= self.signer_added_ms.saturating_add(KNOWN_FOR_MS);
-        let is_old = now_ms >= self.validity.half_life_ms();
-        self.is_signer_trusted && is_signer_known && (is_old || !self.is_of_signer)
+        let is_valid = (self.validity.from_ms..self.validity.until_ms).contains(&now_ms);
+        let is_outdated = if self.is_of_signer {
+            now_ms >= self.validity.half_life_ms()
+        } else {
+            now_ms >= self.signer_added_ms.saturating_add(KNOWN_FOR_MS)
+        };
+        self.is_signer_trusted && (is_outdated || !is_valid)
     }
 }
 
@@ -70,6 +75,15 @@ mod tests {
         check(status(), HALF_MS - 1, false);
         check(status(), HALF_MS, true);
         check(status(), FROM_MS + 3_000_000, true);
+    }
+
+    #[test]
+    fn what_a_clock_that_was_ahead_has_signed_is_replaced() {
+        check(status(), FROM_MS - 1, true);
+        let future_signer = CertificateStatus { signer_added_ms: u64::MAX, ..status() };
+        check(future_signer, FROM_MS - 1, true);
+        check(future_signer, HALF_MS, true);
+        check(CertificateStatus { is_of_signer: false, ..future_signer }, FROM_MS + 2_000_000, true);
     }
 
     #[test]
