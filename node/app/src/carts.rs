@@ -235,7 +235,7 @@ pub(crate) fn unpriced(
     customer: Option<CustomerId>,
 ) -> Result<CartView, Problem> {
     let offers = queries::offers(read, id, cart)?;
-    let mut shown = CartView::of(id, cart, &offers, call.app.clock.now());
+    let mut shown = CartView::of(id, cart, &offers, call.app.health.shop_time());
     let mut records = offers.iter().filter_map(|offer| offer.sku.as_ref());
     if cart.state == cart::State::Open && records.any(SkuRecord::has_quantity_rules) {
         let buyer = placing(call);

@@ -156,7 +156,7 @@ async fn save(
 /// Returns how the caller sees products. A client that only reads the catalogue learns no costs.
 pub fn shown_to(call: &Call) -> impl Fn(ProductId, &Product) -> ProductView + use<> {
     let sees_all = call.principal.is_staff() || call.principal.has(Scope::CatalogWrite);
-    let now = call.app.clock.now();
+    let now = call.app.health.shop_time();
     move |id, product| {
         let view = ProductView::of(id, product);
         if sees_all { view } else { view.without_secrets(now) }

@@ -29,7 +29,7 @@ pub async fn watch_products(
     call: &Call,
     mut query: SearchQuery,
 ) -> Result<(ReadResult<Found>, Option<SearchWatch>), Problem> {
-    let now = call.app.clock.now();
+    let now = call.app.health.shop_time();
     let read = call.read_records(|view| Ok((settings(view)?, storefront(view)?.settings.languages)));
     let (settings, languages) = read.await?.value;
     if query.facets || query.q.is_some() || !query.field.is_empty() {
@@ -67,7 +67,7 @@ pub async fn watch_products(
 /// # Errors
 /// As [`find_products`].
 pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResult<SearchResults>, Problem> {
-    let now = call.app.clock.now();
+    let now = call.app.health.shop_time();
     let viewer = call.viewer()?;
     let prices = callers_prices(call).await?;
     if query.uses_prices() {

@@ -43,7 +43,8 @@ pub async fn preview_edit(
     let actor = call.principal.actor();
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
-        let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
+        let occasion =
+            Occasion { now: app.health.shop_time(), active_version: app.health.active_version(), actor };
         let plan = with_known_skus(view, command)?.plan(view, &*app.rules.get(view)?, occasion, &order)?;
         let withheld = plan.withheld;
         let planned = Planned { refunds: &plan.refunds, withheld, waiting: plan.waiting, exchanged: 0 };

@@ -58,7 +58,7 @@ async fn own_prices(app: &App, id: CustomerId, viewer: &Viewer) -> Result<Prices
         address,
         checkout: Checkout { vat_check, ..Checkout::default() },
         rules,
-        now: app.clock.now(),
+        now: app.health.shop_time(),
         active_version: app.health.active_version(),
     })))
 }

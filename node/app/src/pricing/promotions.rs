@@ -26,7 +26,7 @@ pub async fn list_promotions(
     query: PromotionsQuery,
 ) -> Result<ReadResult<Page<PromotionView>>, Problem> {
     let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Forward)?;
-    let now = call.app.clock.now();
+    let now = call.app.health.shop_time();
     let part = query.part();
     let state = query.state;
     let mut owner = None;
@@ -52,7 +52,7 @@ pub async fn find_promotion(call: &Call, name: &Slug) -> Result<ReadResult<Promo
     let seen = call.read_records(|view| {
         let missing = || Problem::new(Code::NotFound, format!("promotion {name} not found"));
         let promotion = view.get::<Promotions>(name)?.ok_or_else(missing)?;
-        Ok(PromotionView::of(view, promotion, call.app.clock.now())?)
+        Ok(PromotionView::of(view, promotion, call.app.health.shop_time())?)
     });
     seen.await
 }

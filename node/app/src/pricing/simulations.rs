@@ -19,7 +19,7 @@ pub async fn run_simulation(
     input: SimulationInput,
 ) -> Result<ReadResult<SimulationView>, Problem> {
     let filter = Filter { from: input.from, until: input.until, ..Filter::default() };
-    let now = input.at.unwrap_or_else(|| call.app.clock.now());
+    let now = input.at.unwrap_or_else(|| call.app.health.shop_time());
     let mut after = input.cursor.as_ref().map(Cursor::key).transpose()?;
     let ReadResult { value: today, index } = call.read_records(|view| Ok(call.app.rules.get(view)?)).await?;
     let active_version = call.app.health.active_version();

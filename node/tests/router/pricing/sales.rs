@@ -27,6 +27,19 @@ async fn a_base_price_that_is_set_during_a_sale_is_no_earlier_price() {
 }
 
 #[tokio::test]
+async fn products_show_the_price_that_an_order_gets_while_the_shops_time_is_ahead() {
+    let mut shop = Shop::with(&[]).await;
+    let from = shop.harness.app.clock.now().plus_millis(3_600_000);
+    shop.add(4900, 1, json!({"price_rules": [{"list": "spring", "price": eur(3920), "from": from}]})).await;
+    for (ahead_ms, price) in [(0, 4900), (7_200_000, 3920)] {
+        shop.harness.core.ahead_ms.store(ahead_ms, Ordering::Relaxed);
+        let product = shop.harness.call("GET /store/v1/products/s0", &[], "").await.expect(200);
+        assert_eq!(product["variants"][0]["current_prices"][0]["price"], eur(price));
+        assert_eq!(shop.total().await, price);
+    }
+}
+
+#[tokio::test]
 async fn a_sale_is_listed_under_discounts_and_on_its_product() {
     let mut shop = Shop::with(&[]).await;
     let product = format!("products/{}", id(&shop.add(4900, 1, json!({})).await));

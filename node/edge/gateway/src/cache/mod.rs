@@ -33,10 +33,9 @@ pub(crate) use outside::CDN_CACHE_CONTROL;
 pub use parts::{Part, Parts};
 pub use shopnode_sql::search::SearchWatch;
 
-use shopnode_base::clock::SystemClock;
 use shopnode_base::config;
 use shopnode_cluster::replica::changes::{PRODUCTS, STOCK, Slot};
-use shopnode_cluster::services::Core;
+use shopnode_cluster::services::{Core, Health};
 use shopnode_sql::ReadModel;
 use shopnode_telemetry::Metrics;
 
@@ -71,7 +70,6 @@ pub struct Cache {
     searched: [Slot; 2],
     memory_bytes: usize,
     metrics: Metrics,
-    clock: SystemClock,
 }
 
 /// An entry that is good now.
@@ -83,12 +81,11 @@ pub struct Found {
 }
 
 impl Cache {
-    pub fn new(settings: &config::Cache, clock: SystemClock, metrics: Metrics) -> Cache {
+    pub fn new(settings: &config::Cache, metrics: Metrics) -> Cache {
         let memory_bytes = settings.memory_mb as usize * 1024 * 1024;
         Cache {
             memory: Arc::new(Memory::new(memory_bytes, metrics.clone())),
             builders: Builders::default(),
-            clock,
             outside: Outside::new(settings),
             frames: Parts::new(MAX_FRAMES),
             cards: Parts::new(MAX_CARDS),
@@ -103,18 +100,24 @@ impl Cache {
     }
 
     /// Returns the response for a path and query, if it is good.
-    pub fn find(&self, core: &dyn Core, read_model: &ReadModel, key: &str) -> Option<Found> {
+    pub fn find(
+        &self,
+        core: &dyn Core,
+        health: &dyn Health,
+        read_model: &ReadModel,
+        key: &str,
+    ) -> Option<Found> {
         // The index is read first. A later change may be seen too early, and never too late.
         let mut index = core.applied();
         let entry = self.memory.get(key)?;
         let is_good = core.is_trusted()
             && entry.is_good(core.changes())
-            && entry.made_at.until.is_none_or(|until| self.clock.now() < until.0);
+            && entry.made_at.until.is_none_or(|until| health.shop_time() < until.0);
         if !is_good {
             return None;
         }
         if !entry.searches().is_empty() {
-            let followed = read_model.confirm(entry.searches(), self.clock.now())?;
+            let followed = read_model.confirm(entry.searches(), health.shop_time())?;
             if self.searched.iter().any(|slot| core.changes().last(*slot) > followed) {
                 index = index.min(followed);
             }

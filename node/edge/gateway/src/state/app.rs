@@ -191,7 +191,7 @@ impl App {
         let public_base = resources.http.public_base();
         let rate_limits = Arc::new(RateLimits::new(&resources.rate_limit));
         let balancer = Arc::new(Balance::new(&resources.balance, resources.metrics.clone()));
-        let response_cache = Cache::new(&resources.cache, resources.clock, resources.metrics.clone());
+        let response_cache = Cache::new(&resources.cache, resources.metrics.clone());
         let admission = Arc::new(Semaphore::new(crate::steps::limits::MAX_CONCURRENT_REQUESTS));
         Self(Arc::new(Shared {
             resources,

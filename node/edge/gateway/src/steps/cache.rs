@@ -58,7 +58,11 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
         && !PARTICULAR.iter().any(|name| headers.contains_key(name))
         && !console_host::is_misdirected(&app.http, request)
         && https::redirect(app, request).is_none();
-    if is_plain { app.response_cache.find(&*app.core, &app.read_model, &key(request)?) } else { None }
+    if is_plain {
+        app.response_cache.find(&*app.core, &*app.health, &app.read_model, &key(request)?)
+    } else {
+        None
+    }
 }
 
 /// Returns whether a caller who is not authenticated yet may get what [`find`] has found.
@@ -184,7 +188,7 @@ pub async fn serve(app: &App, asked: Asked, build: impl Future<Output = Response
 /// Returns a cached response that reflects the index `wanted`, which this node has applied. A list does so only once the read
 /// model has the changes up to it.
 async fn find_since(app: &App, key: &str, wanted: u64) -> Option<Found> {
-    let find = || app.response_cache.find(&*app.core, &app.read_model, key);
+    let find = || app.response_cache.find(&*app.core, &*app.health, &app.read_model, key);
     let found = find()?;
     if found.index >= wanted {
         return Some(found);
@@ -247,7 +251,7 @@ fn respond(app: &App, found: &Found, request: &HeaderMap, status: HeaderValue) -
     headers.insert(INDEX, HeaderValue::from(found.index));
     headers.insert(CACHE_STATUS, status);
     if let Some(until) = found.entry.made_at.until {
-        app.response_cache.outside.end_in(until.0.since(app.clock.now()), headers);
+        app.response_cache.outside.end_in(until.0.since(app.health.shop_time()), headers);
     }
     // The response is as old as the last contact with the cluster: until then the node knows of every change.
     match app.health.silence() {

@@ -22,8 +22,9 @@ pub fn routes(api: &mut Api) {
     api.add(op::ListStoreProducts, list_products);
     api.add(op::GetStoreProduct, async |call, name| {
         let prices = callers_prices(&call).await?;
-        let seen =
-            call.read_records(|view| public_product(view, &name, &prices, call.app.clock.now())).await?;
+        let seen = call
+            .read_records(|view| public_product(view, &name, &prices, call.app.health.shop_time()))
+            .await?;
         let PublicProduct { product, until, tags } = seen.value;
         answer(&call, ReadResult { value: (product, until), index: seen.index }, &tags.join(" "))
     });
@@ -46,7 +47,7 @@ async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
     }
     let Query(query) = Query::<StoreProductsQuery>::of(&uri)?;
     let (filter, after, limit) = query.read()?;
-    let now = call.app.clock.now();
+    let now = call.app.health.shop_time();
     let prices = callers_prices(&call).await?;
     let seen = call.read(move |view| {
         let found = products(view, &filter, after, limit)?;
@@ -76,7 +77,10 @@ fn answer(
     let mut response = ReadResult { value, index }.answer_public(call, shows)?;
     if let Some(until) = until {
         response.extensions_mut().insert(ValidUntil(until));
-        call.app.response_cache.outside.end_in(until.since(call.app.clock.now()), response.headers_mut());
+        call.app
+            .response_cache
+            .outside
+            .end_in(until.since(call.app.health.shop_time()), response.headers_mut());
     }
     Ok(response)
 }

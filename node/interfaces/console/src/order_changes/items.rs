@@ -166,7 +166,7 @@ pub struct Shelf<'a, 'v> {
 impl Shelf<'_, '_> {
     fn offer(&self, id: ProductId, product: &Product, variant: &Variant) -> Result<Option<Offer>, Fault> {
         let record = product.sku_record(id, variant);
-        let price = public_price(&record, self.currency, self.page.call.app.clock.now());
+        let price = public_price(&record, self.currency, self.page.call.app.health.shop_time());
         Ok(price.zip(availability(self.view, &variant.sku)?).map(|(price, stock)| Offer {
             sku: variant.sku.clone(),
             title: record.title,

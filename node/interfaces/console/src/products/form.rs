@@ -41,7 +41,7 @@ async fn screen(page: &Page, id: Option<ProductId>, uploaded: Vec<String>) -> Re
     };
     let mut product = shown_to(&page.call)(id, &find_product(&page.call, id).await?);
     let custom = field_values::prepare(page, &mut product.details).await?;
-    let sales = crate::discounts::sales::of_product(&product, page.call.app.clock.now());
+    let sales = crate::discounts::sales::of_product(&product, page.call.app.health.shop_time());
     let count = product.variants.len();
     let texts = texts(&product);
     let groups = groups::arrange(&mut product, page.settings.currency);

@@ -401,7 +401,7 @@ pub async fn create(call: &Call, currency: Currency, items: Vec<LineInput>) -> R
     let mut kept = Vec::new();
     for item in items {
         let record = call.app.read_now(|view| Ok(shop::catalog::sku(view, &item.sku)?))?.value;
-        kept.extend(record.filter(|record| record.is_on_sale(call.app.clock.now())).map(|_| item));
+        kept.extend(record.filter(|record| record.is_on_sale(call.app.health.shop_time())).map(|_| item));
     }
     Box::pin(put_cart(call, named(call), CartInput { currency, items: kept })).await
 }

@@ -231,8 +231,8 @@ impl Visit {
         let (language, path) = split_language(uri.path());
         let linked = parameter(uri, "currency").and_then(|code| code.parse().ok());
         let locale = Locale { language, currency: linked.or_else(|| currency(headers)) };
-        let now = app.clock.now();
-        let previewed = cookie(headers, cookies::PREVIEW).and_then(|token| previewed_theme(app, token, now));
+        let now = app.health.shop_time();
+        let previewed = cookie(headers, cookies::PREVIEW).and_then(|token| previewed_theme(app, token));
         let draft = DraftPreview::of(app, uri, headers);
         let reuse = Reuse::begin(app, now);
         let index = app.read_now(|_| Ok(()))?.index;
@@ -302,7 +302,7 @@ impl Visit {
     /// Returns where the visitor has to go instead of the page.
     pub async fn diversion(&self, uri: &Uri, headers: &HeaderMap) -> Result<Option<Response>, Problem> {
         if let Some(token) = parameter(uri, "preview")
-            && previewed_theme(&self.app, &token, self.now).is_some()
+            && previewed_theme(&self.app, &token).is_some()
         {
             let mut response = see_other(&self.frame.link("/"));
             response.headers_mut().append(SET_COOKIE, set_cookie(cookies::PREVIEW, &token, PREVIEW_S)?);
@@ -494,7 +494,9 @@ fn head(frame: &Frame, path: &str) -> Head {
 }
 
 /// Returns the theme of a valid preview token.
-fn previewed_theme(app: &App, token: &str, now: Timestamp) -> Option<u32> {
+fn previewed_theme(app: &App, token: &str) -> Option<u32> {
+    // The token's expiry comes from the node's clock too.
+    let now = app.clock.now();
     app.read_now(|view| Ok(app.keys.storefront.previewed(view, token, now)?)).ok()?.value
 }
 
@@ -531,7 +533,7 @@ fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
         let settings = settings(view)?;
         let frame = Frame::read(view, &settings, &storefront, locale, &app.public_base)?
             .with_collections(view, &storefront, &app.derived)?
-            .with_blogs(view, &storefront, app.clock.now())?
+            .with_blogs(view, &storefront, app.health.shop_time())?
             .hiding(settings.hidden_from_public, &storefront);
         let frame = frame.with_design(view, &Theme::built_in(), &live_design(view, &storefront)?)?;
         let is_open = storefront_access(app, storefront.access) == Access::Open;

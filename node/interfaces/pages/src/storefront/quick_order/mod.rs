@@ -180,7 +180,7 @@ fn obstacle(
     let max = max.unwrap_or(MAX_QUANTITY);
     let blank = LineFields::default().fill(view, &record, &Default::default(), None)?;
     let rules = [
-        (!record.is_on_sale(visit.app.clock.now()), "unreleased", 0),
+        (!record.is_on_sale(visit.app.health.shop_time()), "unreleased", 0),
         (!blank.errors.is_empty(), "fields", 0),
         (units < min && min > step, "minimum", min),
         (units > max, "maximum", max),
