@@ -17,6 +17,7 @@ const LITTLE_ROOM: u64 = CAPACITY >> 10;
 const STALL: Duration = Duration::from_secs(4);
 /// How long PayPal remembers the key of a capture.
 const PAYPAL_KEYS: Duration = Duration::from_secs(6 * 3_600);
+const DAY_MS: u64 = 86_400_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
@@ -269,6 +270,7 @@ impl<P: Platform> Scenario<P> {
                 self.promote_a_learner(&others).await?;
                 return self.remove(machine).await;
             }
+            Fault::ClockJump if self.random.chance(400) => self.leap_far(machine)?,
             Fault::ClockJump => {
                 let most_ms = self.pick(&[5_000, 120_000, 3 * 3_600_000]);
                 self.platform.set_clock(machine, self.random.between(0, 2 * most_ms) as i64 - most_ms as i64);
@@ -292,6 +294,23 @@ impl<P: Platform> Scenario<P> {
             _ => return Ok(false),
         }
         Ok(true)
+    }
+
+    /// Restarts one node, or all, with a clock that is wrong by more than a certificate lasts.
+    fn leap_far(&mut self, machine: usize) -> Result<()> {
+        let length_ms = self.random.between(40 * DAY_MS, 730 * DAY_MS) as i64;
+        let ahead_ms = self.pick(&[length_ms, -length_ms]);
+        // A majority that is ahead is believed. That ends the clients' idempotency keys, which the invariants rely on.
+        let strikes_all = ahead_ms < 0 && self.random.chance(500);
+        let machines = if strikes_all { self.members() } else { vec![machine] };
+        self.say(format!("the clocks of {machines:?} leap by {ahead_ms} ms"));
+        for machine in machines {
+            self.platform.set_clock(machine, ahead_ms);
+            self.slots[machine].has_wrong_clock = true;
+            self.kill(machine)?;
+            self.start(machine)?;
+        }
+        Ok(())
     }
 
     /// Promotes by hand, as an operator does who moves the shop to another machine.
