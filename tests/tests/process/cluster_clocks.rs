@@ -8,7 +8,7 @@ use serde_json::Value;
 use shopnode_tests::network::with_network;
 use shopnode_tests::{Cluster, orders, wait};
 
-const DAY: u64 = 24 * 3_600;
+pub const DAY: u64 = 24 * 3_600;
 const WITHIN: Duration = Duration::from_secs(60);
 
 /// Returns the environment that sets a program's wall clock ahead by `seconds` (Debian's faketime). The
@@ -24,7 +24,7 @@ fn ahead(seconds: u64) -> [(&'static str, String); 4] {
 }
 
 /// Stops all nodes and starts them again, each with its clock ahead by its entry in `seconds`.
-async fn off(cluster: &mut Cluster, seconds: &[u64]) -> Result<()> {
+pub async fn off(cluster: &mut Cluster, seconds: &[u64]) -> Result<()> {
     for place in cluster.running() {
         cluster.stop(place).await?;
     }

@@ -61,3 +61,4 @@ mod storefront;
 mod texts;
 mod tls;
 mod trace;
+mod years;
