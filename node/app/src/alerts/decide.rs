@@ -16,6 +16,7 @@ const URGENT: &[&str] = &[
     UNREACHABLE,
     "advice_skipped",
     "alert_undeliverable",
+    "api_key_expiring",
     "archive_behind",
     "authorization_expires",
     "backup_directories_differ",

@@ -4,6 +4,7 @@ mod alerts;
 mod balances;
 mod config;
 mod connections;
+mod expiring_keys;
 mod guard;
 mod held_orders;
 mod import_keys;
@@ -73,6 +74,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(one_stop_shop::find(app, now).await?);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
+    findings.extend(app.read_local(move |view| Ok(expiring_keys::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(meta::find(view)?))?.value);
     findings.extend(app.read_local(move |view| Ok(labels::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(connections::find(view, now)?))?.value);

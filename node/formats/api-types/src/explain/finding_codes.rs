@@ -485,4 +485,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "The shop cannot tell whether a parcel to Great Britain bears VAT",
         "Above 135 GBP, whoever imports a parcel pays VAT at the border. Say who that is under Settings > Tax, or with `shopctl tax set --uk-importer buyer` or `seller`. This needs active version 12. With `buyer`, each of your currencies needs an exchange rate to GBP: add it with `shopctl invoice rate`.",
     ),
+    page(
+        "api_key_expiring",
+        "An API key expires within 14 days",
+        "Create another key with `shopctl client create-key`, and give it to the program that uses this one. Then revoke the old key with `shopctl client revoke-key`, which ends the finding.",
+    ),
 ];
