@@ -247,6 +247,8 @@ pub const SAFEGUARDS_SINCE: u32 = 12;
 pub const REVERSED_INVOICES_SINCE: u32 = 12;
 /// An automatic discount stays out if it would cost more in shipping than it saves, although it combines with others.
 pub const OPTIONAL_DISCOUNTS_SINCE: u32 = 12;
+/// A webhook endpoint records when it has missed events that expired.
+pub const MISSED_EVENTS_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

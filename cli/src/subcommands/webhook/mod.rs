@@ -106,6 +106,7 @@ const ONE: Layout = details! {
     "lag": text("lag"),
     "retrying": text("retrying"),
     "last success": text("last_success_at") | dash(),
+    "missed events": text("missed_events_at") | dash(),
     "failing since": text("failing_since") | dash(),
     "error": text("error") | dash(),
 };

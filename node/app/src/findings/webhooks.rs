@@ -14,6 +14,8 @@ const FAILING_MS: u64 = 60_000;
 const MAX_ATTEMPTS: u32 = 3;
 /// The warning comes this long before events expire, or after half of a shorter retention.
 const WARNING_MS: u64 = 7 * DAY_MS;
+/// Missed events cannot be sent any more, so their finding ends by itself.
+const MISSED_MS: u64 = 7 * DAY_MS;
 
 pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     let mut findings = Vec::new();
@@ -48,6 +50,9 @@ pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fa
         if let Some(oldest) = oldest.filter(|at| now.since(*at) > kept_ms - WARNING_MS.min(kept_ms / 2)) {
             let what = format!("lacks events that expire from {}", oldest.plus_millis(kept_ms));
             add("webhook_events_expiring", Some(oldest), what);
+        }
+        if let Some(at) = progress.missed_events_at.filter(|at| now.since(*at) < MISSED_MS) {
+            add("webhook_events_missed", Some(at), "has missed events that have expired".to_owned());
         }
     }
     Ok(findings)
@@ -105,5 +110,11 @@ mod tests {
         assert_eq!(codes(&shop, 24 * DAY_MS), ["webhook_failing", "webhook_events_expiring"]);
         shop.ok(report(1, 410));
         assert_eq!(codes(&shop, 0), ["webhook_disabled"]);
+
+        let mut expired = report(2, 0);
+        expired.deliveries[0].attempt = 0;
+        shop.ok(expired);
+        assert_eq!(codes(&shop, 0), ["webhook_disabled", "webhook_events_missed"]);
+        assert_eq!(codes(&shop, 8 * DAY_MS), ["webhook_disabled"]);
     }
 }

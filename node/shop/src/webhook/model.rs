@@ -98,6 +98,9 @@ pub struct Progress {
     pub failure: Option<Failure>,
     pub paused_until: Timestamp,
     pub last_success_at: Option<Timestamp>,
+    /// When it last skipped events that had expired. The delivery log says so too, but soon forgets.
+    #[serde(with = "Since::<12>")]
+    pub missed_events_at: Option<Timestamp>,
 }
 
 storage::versioned!(Progress, 1);

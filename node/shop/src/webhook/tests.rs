@@ -182,10 +182,12 @@ fn expired_events_are_logged() {
     hook.publish(2);
     hook.shop.pass_millis(31 * 24 * HOUR);
     hook.shop.ok(TrimEvents { fence: fence(), below: 4 });
+    assert_eq!(hook.stored().1.missed_events_at, None);
     assert_eq!((hook.send(|_| 200), hook.send(|_| 200)), (vec![3, 4], vec![2]));
     let log = deliveries(&hook.shop.view(), hook.id, true, None, 9).unwrap().items;
     assert!(log.len() == 3 && log[1].1.1.error.as_ref().unwrap().contains("3 to 3 expired"), "{log:?}");
     assert!(hook.stored().1.retries.is_empty());
+    assert!(hook.stored().1.missed_events_at.is_some());
 }
 
 #[test]

@@ -26,6 +26,7 @@ fn webhook() {
         failure: Some(Failure { since: AT, status: Some(503), error: "busy".into() }),
         paused_until: AT,
         last_success_at: Some(AT),
+        missed_events_at: None,
     };
     let delivery =
         Delivery { seq: 390, attempt: 2, status: Some(503), millis: 40, error: Some("busy".into()) };
@@ -37,6 +38,7 @@ fn webhook() {
         value("DeliveryRound", &DeliveryRound { at: AT, deliveries: vec![delivery] }),
         part("outcome webhook", &shop::Outcome::from(created)),
         value("Endpoint with a header", &Endpoint { header, ..endpoint }),
+        value("Progress with missed events", &Progress { missed_events_at: Some(AT), ..progress }),
     ];
     check("webhook", golden);
 }

@@ -490,4 +490,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "An API key expires within 14 days",
         "Create another key with `shopctl client create-key`, and give it to the program that uses this one. Then revoke the old key with `shopctl client revoke-key`, which ends the finding.",
     ),
+    page(
+        "webhook_events_missed",
+        "A webhook endpoint has missed events, because they expired before it accepted them",
+        "They cannot be sent any more. Let the receiver read the current records through the API, or import an export. The finding ends after a week.",
+    ),
 ];

@@ -89,6 +89,9 @@ pub struct WebhookView {
     /// Why the latest attempt failed, while the endpoint is failing.
     pub error: Option<String>,
     pub last_success_at: Option<Timestamp>,
+    /// When the endpoint last skipped events that had expired before it accepted them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missed_events_at: Option<Timestamp>,
     /// Until then, requests are also signed with the secret before the last rotation.
     pub previous_secret_expires_at: Option<Timestamp>,
     pub created_at: Timestamp,
@@ -122,6 +125,7 @@ impl WebhookView {
             failing_since,
             error,
             last_success_at: progress.last_success_at,
+            missed_events_at: progress.missed_events_at,
             previous_secret_expires_at: previous_secret.map(|(_, until)| until),
             created_at: id.created_at(),
             revision,

@@ -3,6 +3,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::Execute;
 use crate::ids::WebhookId;
 use crate::lease::Fence;
+use crate::version::MISSED_EVENTS_SINCE;
 use crate::webhook::{
     Deliveries, Delivery, DeliveryRound, Endpoint, Endpoints, Failure, LOGGED_ROUNDS, Progress, Progresses,
     Retry, endpoint,
@@ -38,6 +39,10 @@ impl Execute for ReportDeliveries {
         progress.after = self.after;
         progress.revision = self.revision + 1;
         self.note_health(&mut progress, ctx.now);
+        let has_missed = self.deliveries.iter().any(|delivery| delivery.attempt == 0);
+        if has_missed && ctx.active_version >= MISSED_EVENTS_SINCE {
+            progress.missed_events_at = Some(ctx.now);
+        }
         for delivery in &self.deliveries {
             progress.retries.remove(&delivery.seq);
         }
