@@ -249,6 +249,8 @@ pub const REVERSED_INVOICES_SINCE: u32 = 12;
 pub const OPTIONAL_DISCOUNTS_SINCE: u32 = 12;
 /// A webhook endpoint records when it has missed events that expired.
 pub const MISSED_EVENTS_SINCE: u32 = 12;
+/// Promotions and price rules that have ended do not count towards their limits.
+pub const ENDED_OFFERS_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

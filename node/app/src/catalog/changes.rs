@@ -60,7 +60,7 @@ async fn change_one(
     let id = resolve(call, named, Place::Path).await?;
     let current = call.read(move |view| product(view, id)?.ok_or_else(product_not_found)).await?.value;
     *title = Some(current.title.clone());
-    let content = changes.apply(current.content())?;
+    let content = changes.apply(current.content(), call.app.health.shop_time())?;
     if current.has(&content) {
         return Ok(None);
     }

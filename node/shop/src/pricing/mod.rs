@@ -46,5 +46,5 @@ pub use quote::{Occasion, Proof, Shopper, quote};
 pub(crate) use requote::Change;
 pub(crate) use rules::changed as rules_changed;
 pub use rules::{Rules, RulesCache, RulesChanged, RulesStamp};
-pub use unit_price::{PriceRule, group_price, public_price};
+pub use unit_price::{PriceRule, drop_ended_rules, group_price, public_price};
 pub(crate) use unmatched::check_areas;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::place::Place;
 use super::{Area, Basket, Item};
-use crate::catalog::{SkuRecord, Slug, VariantDetails};
+use crate::catalog::{MAX_PRICE_RULES, SkuRecord, Slug, VariantDetails};
 use crate::money::{Currency, Money};
 use crate::time::Timestamp;
 
@@ -43,6 +43,15 @@ impl PriceRule {
 
     fn is_for_any_order(&self) -> bool {
         self.min_quantity.unwrap_or(1) <= 1 && self.areas.is_empty()
+    }
+}
+
+/// Removes ended rules, the earliest first, while a variant has too many. Its price history keeps what they did.
+pub fn drop_ended_rules(rules: &mut Vec<PriceRule>, now: Timestamp) {
+    while rules.len() > MAX_PRICE_RULES {
+        let ends = rules.iter().enumerate().filter_map(|(position, rule)| Some((rule.until?, position)));
+        let Some((_, position)) = ends.filter(|(until, _)| *until <= now).min() else { return };
+        rules.remove(position);
     }
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use shop::catalog::{Content, PriceEdit, Sku, Slug, Status};
 use shop::ids::ProductId;
 use shop::money::{Currency, Money};
-use shop::pricing::{Percent, PriceRule};
+use shop::pricing::{Percent, PriceRule, drop_ended_rules};
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
 use shop::{Detail, detail};
@@ -94,7 +94,7 @@ impl ProductChanges {
     }
 
     /// Returns a product's content after the changes. Applying them again changes nothing more.
-    pub fn apply(&self, mut content: Content) -> Result<Content, Rejection> {
+    pub fn apply(&self, mut content: Content, now: Timestamp) -> Result<Content, Rejection> {
         let mut checks = Checks::new();
         let is_among =
             |tags: &[String], tag: &str| tags.iter().any(|other| other.to_lowercase() == tag.to_lowercase());
@@ -130,6 +130,7 @@ impl ProductChanges {
             }
             rules.extend(added);
             rules.sort_by(|one, other| one.list.cmp(&other.list));
+            drop_ended_rules(rules, now);
             check_price_rules(&mut checks, "/sale", rules);
         }
         check_content(&content, &mut checks);

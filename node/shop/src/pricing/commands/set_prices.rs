@@ -6,9 +6,9 @@ use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
-use crate::pricing::{PriceRule, check_areas};
+use crate::pricing::{PriceRule, check_areas, drop_ended_rules};
 use crate::rejection::{Halt, Rejection};
-use crate::version::LARGE_PRODUCTS_SINCE;
+use crate::version::{ENDED_OFFERS_SINCE, LARGE_PRODUCTS_SINCE};
 
 /// Below [`LARGE_PRODUCTS_SINCE`], a product that is changed travels whole, in a log entry of at most 256 KiB.
 const MAX_PRODUCT_BYTES: usize = 240 * 1024;
@@ -50,6 +50,9 @@ impl Execute for SetPrices {
             kept.retain(|rule| self.list.as_ref().is_some_and(|list| rule.list != *list));
             kept.extend_from_slice(rules);
             kept.sort_by(|a, b| a.list.cmp(&b.list));
+            if ctx.active_version >= ENDED_OFFERS_SINCE {
+                drop_ended_rules(kept, ctx.now);
+            }
             if kept.len() > MAX_PRICE_RULES {
                 return Err(refuse(
                     Code::LimitReached,
@@ -76,4 +79,40 @@ fn check_size([before, after]: &[Content; 2]) -> Result<(), Halt> {
         return Err(Rejection::new(Code::LimitReached, detail).into());
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use storage::Read;
+
+    use super::{MAX_PRICE_RULES, PriceRule, SetPrices, Skus};
+    use crate::order::testing::{Desk, sku};
+    use crate::{Code, Currency, Money};
+
+    #[test]
+    fn an_ended_rule_leaves_room_for_a_new_one() {
+        let mut shop = Desk::new().harness;
+        shop.active_version = 12;
+        let end = shop.now().plus_millis(60_000);
+        let set = |list: &str, count: usize| {
+            let rule = |number: usize| PriceRule {
+                price: Money::new(500, Currency::EUR),
+                list: list.parse().unwrap(),
+                from: None,
+                until: (list == "old").then(|| end.plus_millis(number as u64)),
+                min_quantity: None,
+                group: None,
+                areas: Vec::new(),
+            };
+            let variants = vec![(sku("TEA-1"), (0..count).map(rule).collect())];
+            SetPrices { variants, list: Some(list.parse().unwrap()) }
+        };
+        shop.ok(set("old", MAX_PRICE_RULES));
+        assert_eq!(shop.refused(set("new", 1)).code, Code::LimitReached);
+        shop.pass_millis(120_000);
+        shop.ok(set("new", 1));
+        let rules = shop.view().get::<Skus>(&sku("TEA-1")).unwrap().unwrap().details.price_rules;
+        assert_eq!(rules.len(), MAX_PRICE_RULES);
+        assert!(rules.iter().all(|rule| rule.until != Some(end)), "the earliest goes");
+    }
 }

@@ -16,7 +16,7 @@ use crate::time::Timestamp;
 
 /// The maximum number of codes of a cart.
 pub const MAX_CODES: usize = 5;
-/// The maximum number of automatic promotions that are not paused. Every cart is compared with all of them.
+/// The maximum number of automatic promotions that are neither paused nor ended. Every cart is compared with all of them.
 pub const MAX_AUTOMATIC: usize = 200;
 
 table!(
@@ -28,7 +28,7 @@ table!(
     PromotionsByCode: String => PromotionName,
     audit: None, secrets: None, files: None, personal: None;
 
-    /// The promotions that need no code and are not paused.
+    /// The promotions that need no code and are not paused. Those that ended long ago may be missing.
     AutomaticPromotions: Slug => Present,
     audit: None, secrets: None, files: None, personal: None;
 );
