@@ -5,10 +5,11 @@
 //! stored types, the commands and the transitions between states.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes, Span, Table, Value};
+use storage::{Fault, Read, ReadBytes, Span, Table, Txn, Value};
 
 use crate::pagination::Found;
 use crate::tables::Present;
+use crate::version::ORDER_HISTORY_SINCE;
 use crate::{Code, Ctx, Halt, Rejection, Timestamp};
 
 /// The maximum number of characters that are stored of the reason why a message failed.
@@ -82,12 +83,20 @@ pub(crate) fn retry<R: Record>(ctx: &mut Ctx<'_, '_>, seq: u64) -> Result<R, Hal
     Ok(new)
 }
 
-/// Deletes those of the given messages that ended before a time.
-pub(crate) fn trim<R: Record>(ctx: &mut Ctx<'_, '_>, seqs: &[u64], before: Timestamp) -> Result<(), Fault> {
+/// Deletes those of the given messages that ended before a time. `keep` adds each to its order's history.
+pub(crate) fn trim<R: Record>(
+    ctx: &mut Ctx<'_, '_>,
+    seqs: &[u64],
+    before: Timestamp,
+    keep: fn(&mut Txn<'_>, u64, R) -> Result<(), Fault>,
+) -> Result<(), Fault> {
     for seq in seqs {
         let Some(record) = ctx.tx.get::<R::Table>(seq)? else { continue };
         if record.ended_at().is_some_and(|at| at < before) {
             delete(ctx, *seq, &record)?;
+            if ctx.active_version >= ORDER_HISTORY_SINCE {
+                keep(ctx.tx, *seq, record)?;
+            }
         }
     }
     Ok(())

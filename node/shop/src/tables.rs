@@ -273,6 +273,7 @@ registry! {
         14 => traffic::TrafficDays;
         15 => inventory::TakenByRestore;
         16 => payment::WaitingBalances;
+        17 => order::history::OrderHistories;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -251,6 +251,8 @@ pub const OPTIONAL_DISCOUNTS_SINCE: u32 = 12;
 pub const MISSED_EVENTS_SINCE: u32 = 12;
 /// Promotions and price rules that have ended do not count towards their limits.
 pub const ENDED_OFFERS_SINCE: u32 = 12;
+/// An order's [history](crate::order::history) outlasts its events and messages, and has the emails that no event causes.
+pub const ORDER_HISTORY_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -2,7 +2,7 @@
 
 use shop::email::Notifications;
 use shop::ids::OrderId;
-use shop::order::{Order, notes, queries};
+use shop::order::{Order, history, notes, queries};
 use shop::user::{ApiKeys, Clients};
 use shop::{Actor, Code, Private, staff};
 use shopnode_api_types::email::NotificationText;
@@ -32,7 +32,7 @@ pub fn timeline(view: &View<'_>, id: OrderId, order: &Order) -> Result<Vec<Timel
     let named = |step: &queries::Step| {
         Ok(TimelineStepView { actor_name: name_of(view, step.actor)?, ..TimelineStepView::of(STORE.0, step) })
     };
-    queries::timeline(view, id, order)?.iter().map(named).collect()
+    history::steps(view, id, order)?.iter().map(named).collect()
 }
 
 /// Returns an order's notes, oldest first.

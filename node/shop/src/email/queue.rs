@@ -7,7 +7,9 @@ use storage::Fault;
 
 use super::{Event, Kind, Notification, State};
 use crate::ids::OrderId;
+use crate::order::history;
 use crate::storefront::{StorefrontSettings, storefront};
+use crate::version::ORDER_HISTORY_SINCE;
 use crate::{Ctx, outbox};
 
 /// Returns the number by which a notice names its recipient. The log and the feed hold no address, and a position in
@@ -22,6 +24,9 @@ pub(crate) fn queue(ctx: &mut Ctx<'_, '_>, order: OrderId, kind: Kind) -> Result
     let seq = ctx.next_seq();
     let now = ctx.now;
     ctx.emit(crate::Event::Notification(Event::Queued { order, kind, seq }));
+    if ctx.active_version >= ORDER_HISTORY_SINCE {
+        history::note_queued(ctx.tx, order, kind, seq)?;
+    }
     let state = State::Pending { next_at: now };
     outbox::store(ctx, seq, &Notification { kind, order, created_at: now, tries: 0, state })
 }

@@ -22,6 +22,7 @@ mod gift_card_tests;
 pub mod gift_cards;
 pub mod guest_holds;
 mod guest_orders;
+pub mod history;
 mod indexes;
 pub(crate) mod lifecycle;
 mod model;

@@ -159,14 +159,15 @@ pub struct Step {
     pub texts: Vec<(u64, Message)>,
 }
 
-/// Returns the order's history, oldest first. Steps that the feed has trimmed are missing.
+/// Returns the order's steps that are still in the feed, oldest first. [`super::history::steps`] returns all.
 pub fn timeline(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<Step>, Fault> {
     let mut steps = Vec::with_capacity(order.history.len());
     for first in &order.history {
         if let Some(batch) = read.get::<Events>(first)? {
             let Batch { index, at, request, actor, .. } = batch;
             let mut step = Step { index, at, actor, request, events: vec![], mails: vec![], texts: vec![] };
-            for (seq, event) in (*first..).zip(&batch.events).filter(|(_, event)| is_about(event, id)) {
+            for (seq, event) in (*first..).zip(&batch.events).filter(|(_, event)| order_of(event) == Some(id))
+            {
                 step.events.push(Recorded::of(&batch, seq, event.clone()));
                 step.mails.extend(read.get::<Notifications>(&seq)?.map(|mail| (seq, mail)));
                 step.texts.extend(read.get::<Messages>(&seq)?.map(|text| (seq, text)));
@@ -177,15 +178,16 @@ pub fn timeline(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<
     Ok(steps)
 }
 
-fn is_about(event: &Event, id: OrderId) -> bool {
+/// Returns the order whose history has an event.
+pub(super) fn order_of(event: &Event) -> Option<OrderId> {
     match event {
-        Event::Order(event) => event.order() == id,
-        Event::Withdrawal(event) => event.changed().order_id == Some(id),
-        Event::Payment(event) => event.order() == Some(id),
-        Event::Return(event) => event.order() == Some(id),
-        Event::Invoice(crate::invoice::Event::Issued(issued)) => issued.order_id == id,
-        Event::Inventory(inventory::Event::Moved(movement)) => movement.order_id == Some(id),
-        _ => false,
+        Event::Order(event) => Some(event.order()),
+        Event::Withdrawal(event) => event.changed().order_id,
+        Event::Payment(event) => event.order(),
+        Event::Return(event) => event.order(),
+        Event::Invoice(crate::invoice::Event::Issued(issued)) => Some(issued.order_id),
+        Event::Inventory(inventory::Event::Moved(movement)) => movement.order_id,
+        _ => None,
     }
 }
 

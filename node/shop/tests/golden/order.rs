@@ -7,6 +7,7 @@ use shop::ids::{
 };
 use shop::inventory::Allocation;
 use shop::lease::Fence;
+use shop::order::history::{OrderHistory, PastMessage, PastStep};
 use shop::order::notes::{Note, Notes, Receipt, RestoreHold};
 use shop::order::{
     CancelOptions, CancelOrder, CancelReason, CancelUnits, ClaimByPostalCode, ClaimOrder, CorrectFields,
@@ -326,8 +327,35 @@ fn orders() {
         value("ViewQuery", &shop::views::ViewQuery("country=DE".into())),
         part("keys of statuses", &Status::ALL.map(Status::key)),
         part("payment id", &PaymentId::of(ORDER, 3)),
+        value("OrderHistory", &history()),
     ];
     check("order", golden);
+}
+
+fn history() -> OrderHistory {
+    let confirmed = Event::Confirmed(OrderChanged { order_id: ORDER, number: 1001 });
+    let step = PastStep {
+        index: 300,
+        at: AT,
+        request: shop::ids::RequestId(sixteen(2)),
+        actor: shop::Actor::Guest,
+        events: vec![(70_000, shop::Event::Order(confirmed))],
+    };
+    let mail = PastMessage {
+        seq: 70_000,
+        kind: shop::email::Kind::Confirmed,
+        created_at: AT,
+        tries: 2,
+        state: shop::email::State::Sent { at: AT },
+    };
+    let text = PastMessage {
+        seq: 70_001,
+        kind: shop::sms::Kind::Shipped(1),
+        created_at: AT,
+        tries: 1,
+        state: shop::sms::State::Failed { at: AT, reason: "blocked".into() },
+    };
+    OrderHistory { steps: vec![step], mails: vec![mail], texts: vec![text], queued: vec![70_002] }
 }
 
 fn field_values() -> LineFieldValues {

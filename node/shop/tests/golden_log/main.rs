@@ -36,6 +36,7 @@ mod gift_cards;
 mod guard;
 mod guests;
 mod hidden;
+mod histories;
 mod hosted;
 mod images;
 mod imports;
@@ -204,6 +205,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_token_salt", token_salt::play),
     ("from7_traffic", traffic::play),
     ("from7_balance", balance::play),
+    ("from7_histories", histories::play),
 ];
 
 /// Logs whose first orders are at versions below 7, at which no release sells. Only their entries are pinned.

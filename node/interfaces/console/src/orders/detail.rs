@@ -4,6 +4,7 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::Code;
 use shop::bill::Bill;
+use shop::email::Notifications;
 use shop::ids::OrderId;
 use shop::ledger;
 use shop::order::{Deliveries, Delivery, Line, Order, Status, by_number, queries};
@@ -161,9 +162,18 @@ fn gift_cards(view: &View<'_>, line: &Line) -> Result<Vec<GiftCardView>, Problem
 
 /// Returns the steps and the notes of an order, newest first.
 fn history(view: &View<'_>, id: OrderId, order: &Order) -> Result<Vec<Value>, Fault> {
-    let steps = timeline(view, id, order)?.into_iter().map(|step| (step.at, json!({"step": step})));
-    let notes = notes_of(view, id)?.into_iter().map(|note| (note.created_at, json!({"note": note})));
-    let mut all = Vec::from_iter(steps.chain(notes));
+    let mut all = Vec::new();
+    for step in timeline(view, id, order)? {
+        // An email that has left the outbox can be neither read nor sent again.
+        let mut readable = Vec::new();
+        for email in &step.notifications {
+            if view.contains::<Notifications>(&email.cause_seq)? {
+                readable.push(email.cause_seq);
+            }
+        }
+        all.push((step.at, json!({"step": step, "readable": readable})));
+    }
+    all.extend(notes_of(view, id)?.into_iter().map(|note| (note.created_at, json!({"note": note}))));
     all.sort_by_key(|(at, _)| *at);
     Ok(all.into_iter().rev().map(|(_, entry)| entry).collect())
 }

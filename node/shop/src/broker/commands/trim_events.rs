@@ -10,9 +10,11 @@ use crate::ctx::Ctx;
 use crate::event::{Batch, Event};
 use crate::inventory;
 use crate::lease::Fence;
+use crate::order::history;
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
+use crate::version::ORDER_HISTORY_SINCE;
 
 /// The maximum number of keys of one trim. It stays below the bound of 1,000, however many keys the last
 /// batch needs.
@@ -24,7 +26,7 @@ const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 /// A batch goes if all its events are below `below` and older than their topic's retention, and if no client
 /// may still ask for the response stored with it. The feed has one beginning, so the longest retention at its
 /// front holds up the rest. The last batch always stays, because it has the counters. What the removed
-/// movements did to stock is added to the opening levels of their rows.
+/// movements did to stock is added to the opening levels of their rows. Orders keep their steps.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrimEvents {
     pub fence: Fence,
@@ -44,9 +46,17 @@ impl Execute for TrimEvents {
             if batch.counters.next_seq > self.below || !retention.is_over(&batch, ctx.now) {
                 break;
             }
-            if ctx.tx.changed_keys() + 1 + movements(&batch).count() > MAX_KEYS && removed > 0 {
+            let mut steps = BTreeMap::new();
+            if ctx.active_version >= ORDER_HISTORY_SINCE {
+                steps = history::lasting_events(first, &batch);
+            }
+            let keys = 1 + movements(&batch).count() + steps.len();
+            if ctx.tx.changed_keys() + keys > MAX_KEYS && removed > 0 {
                 more = true;
                 break;
+            }
+            for (order, events) in steps {
+                history::keep_step(ctx.tx, order, &batch, events)?;
             }
             for movement in movements(&batch) {
                 inventory::fold(ctx.tx, movement)?;

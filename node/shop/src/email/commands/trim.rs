@@ -3,6 +3,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::Execute;
 use crate::email::Notification;
 use crate::lease::Fence;
+use crate::order::history;
 use crate::time::Timestamp;
 use crate::{Ctx, Halt, Outcome, outbox};
 
@@ -19,7 +20,7 @@ pub struct TrimNotifications {
 impl Execute for TrimNotifications {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        outbox::trim::<Notification>(ctx, &self.seqs, self.ended_before)?;
+        outbox::trim::<Notification>(ctx, &self.seqs, self.ended_before, history::keep_mail)?;
         Ok(Outcome::Done)
     }
 }

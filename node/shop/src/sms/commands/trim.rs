@@ -2,6 +2,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Execute;
 use crate::lease::Fence;
+use crate::order::history;
 use crate::sms::Message;
 use crate::time::Timestamp;
 use crate::{Ctx, Halt, Outcome, outbox};
@@ -18,7 +19,7 @@ pub struct TrimMessages {
 impl Execute for TrimMessages {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        outbox::trim::<Message>(ctx, &self.seqs, self.ended_before)?;
+        outbox::trim::<Message>(ctx, &self.seqs, self.ended_before, history::keep_text)?;
         Ok(Outcome::Done)
     }
 }
