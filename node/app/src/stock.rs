@@ -134,14 +134,17 @@ pub async fn list_movements(
     let seen = call.read(move |view| {
         let location = location.or(queries::locations(view)?.default_location());
         let rows = stock_of(view, &query.sku)?;
-        let row = rows.iter().find(|level| Some(level.location) == location);
-        // A cursor is a position in the event feed. It is valid only for a movement of this row.
-        let from = match (row, from) {
-            (None, _) => 0,
-            (Some(row), None) => row.row.last_movement,
-            (Some(row), Some(from)) => checked(view, row, from)?,
+        let Some(row) = rows.iter().find(|level| Some(level.location) == location) else {
+            return Ok(Page { data: Vec::new(), next_cursor: None });
         };
-        Ok(Page::of(queries::movements(view, from, limit)?, |found| MovementView::from(&found)))
+        // A cursor is a position in the event feed. It is valid only for a movement of this row.
+        let from = match from {
+            None => row.row.last_movement,
+            Some(from) => checked(view, row, from)?,
+        };
+        let place = (row.sku.clone(), row.location);
+        let found = inventory::history::list(view, &place, from, limit)?;
+        Ok(Page::of(found, |(seq, record)| MovementView::of(place.clone(), seq, record)))
     });
     seen.await
 }

@@ -154,6 +154,8 @@ registry! {
         USED_TICKETS = 0x2e => guard::UsedTickets;
         REPLIES = 0x21 => idempotency::Replies;
         REPLIES_BY_EPOCH = 0x28 => idempotency::RepliesByEpoch;
+        // The read model follows it, and would take a change of any numbered table for one of its own.
+        PAST_MOVEMENTS = 0x77 => inventory::history::PastMovements;
         IMPORTS = 0xdc => import::Imports;
         IMPORTS_BY_EXPIRY = 0xde => import::ImportsByExpiry;
         IMPORT_ITEMS = 0xdd => import::Items;

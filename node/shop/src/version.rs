@@ -253,6 +253,8 @@ pub const MISSED_EVENTS_SINCE: u32 = 12;
 pub const ENDED_OFFERS_SINCE: u32 = 12;
 /// An order's [history](crate::order::history) outlasts its events and messages, and has the emails that no event causes.
 pub const ORDER_HISTORY_SINCE: u32 = 12;
+/// Changes of the units on hand outlast the feed.
+pub const STOCK_HISTORY_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

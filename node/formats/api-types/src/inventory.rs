@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shop::broker::queries::Recorded;
 use shop::catalog::Sku;
 use shop::detail;
 use shop::ids::{LocationId, OrderId};
+use shop::inventory::history::MovementRecord;
 use shop::inventory::queries::Availability;
 use shop::inventory::{
-    AdjustStock, CreateLocation, Levels, Location, LocationBook, LocationDetails, MAX_UNITS, Movement,
-    Reason, SetStock, SetThresholds, StockLevel, TransferStock, UpdateLocation,
+    AdjustStock, CreateLocation, Levels, Location, LocationBook, LocationDetails, MAX_UNITS, Reason,
+    SetStock, SetThresholds, StockLevel, TransferStock, UpdateLocation,
 };
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
@@ -323,20 +323,21 @@ pub struct MovementView {
     pub after: Levels,
 }
 
-impl From<&(Recorded, Movement)> for MovementView {
-    fn from((recorded, movement): &(Recorded, Movement)) -> Self {
+impl MovementView {
+    pub fn of((sku, location_id): (Sku, LocationId), seq: u64, record: MovementRecord) -> Self {
+        let MovementRecord { index, at, actor, change, after, reason, order_id, note } = record;
         Self {
-            seq: recorded.seq,
-            index: recorded.index,
-            at: recorded.at,
-            actor: recorded.actor.to_string(),
-            sku: movement.sku.clone(),
-            location_id: movement.location_id,
-            reason: movement.reason,
-            order_id: movement.order_id,
-            note: movement.note.clone(),
-            change: movement.change,
-            after: movement.after,
+            seq,
+            index,
+            at,
+            actor: actor.to_string(),
+            sku,
+            location_id,
+            reason,
+            order_id,
+            note,
+            change,
+            after,
         }
     }
 }

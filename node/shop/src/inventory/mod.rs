@@ -4,6 +4,7 @@
 
 mod commands;
 mod event;
+pub mod history;
 mod hold;
 mod model;
 mod movement;

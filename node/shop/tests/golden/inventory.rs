@@ -1,6 +1,7 @@
 use shop::Timestamp;
 use shop::catalog::Sku;
 use shop::ids::{LocationId, OrderId, VariantId};
+use shop::inventory::history::MovementRecord;
 use shop::inventory::{
     AdjustStock, Alert, CreateLocation, Event, Levels, Location, LocationBook, LocationCreated,
     LocationDetails, Movement, Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TakenUnits,
@@ -45,6 +46,16 @@ fn inventory() {
     let tell = |told| event(shop::Event::Inventory(told));
     let level = StockLevel { sku: sku(), location: MAIN, row: row.clone() };
     let answer = |outcome| shop::Outcome::Inventory(outcome);
+    let record = MovementRecord {
+        index: 300,
+        at: AT,
+        actor: shop::Actor::System,
+        change: Levels::new(-3, 0, -3),
+        after: Levels::new(300, 2, 1),
+        reason: Reason::Fulfilled,
+        order_id: Some(OrderId(sixteen(2))),
+        note: Some("damaged".into()),
+    };
     let golden = vec![
         command(CreateLocation { name: "Main".into() }),
         command(SetStock { sku: sku(), location: Some(MAIN), on_hand: 300, if_on_hand: Some(-1) }),
@@ -78,6 +89,7 @@ fn inventory() {
         tell(Event::LocationUpdated { location_id: MAIN }),
         part("outcome location updated", &answer(Outcome::LocationUpdated(closed))),
         value("TakenUnits", &TakenUnits(vec![((sku(), VariantId(sixteen(3)), MAIN), 7)])),
+        value("MovementRecord", &record),
     ];
     check("inventory", golden);
 }

@@ -18,6 +18,7 @@ mod withdrawals;
 
 use shop::broker::Events;
 use shop::catalog::{Categories, Products};
+use shop::inventory::history::PastMovements;
 use shop::inventory::{Locations, Stock};
 use shop::invoice::Invoices;
 use shop::order::Orders;
@@ -56,6 +57,7 @@ pub(crate) static SOURCES: &[Source] = &[
     Source::of::<Locations>(),
     Source::of::<Stock>(),
     Source::of::<Events>(),
+    Source::of::<PastMovements>(),
 ];
 
 /// What the catalogue search needs. Without orders, it knows no best sellers.

@@ -5,6 +5,7 @@ use shop::broker::Events;
 use shop::catalog::Sku;
 use shop::event::{Batch, Event};
 use shop::ids::LocationId;
+use shop::inventory::history::{MovementRecord, PastMovements};
 use shop::inventory::{self, Location, LocationBook, Locations, Movement, Stock, StockRow};
 use shop::user::Scope;
 
@@ -91,7 +92,7 @@ impl Projected for Events {
 }
 
 table! {
-    /// Every change of stock, for as long as events are retained (the setting `event_days`).
+    /// Every change of stock, for as long as events are retained (the setting `event_days`). Older ones are in `past_stock_movements`.
     STOCK_MOVEMENTS { name: "stock_movements", kind: INVENTORY, owner: &["batch"], key: &["batch", "seq"] }
     fn add_movement(first: u64, seq: u64, batch: &Batch, movement: &Movement) {
         /// The sequence number of the movement's event
@@ -109,5 +110,40 @@ table! {
         order_id TEXT = movement.order_id,
         note TEXT = movement.note.as_ref(),
         created_at TEXT = batch.at,
+    }
+}
+
+impl Projected for PastMovements {
+    const TABLES: &'static [&'static Table] = &[&PAST_STOCK_MOVEMENTS];
+
+    fn owner((sku, location, seq): &(Sku, LocationId, u64)) -> Vec<Value> {
+        vec![sku.cell(), location.cell(), seq.cell()]
+    }
+
+    fn rows((sku, location, seq): &(Sku, LocationId, u64), record: &MovementRecord, rows: &mut Rows) {
+        add_past_movement(rows, sku, *location, *seq, record);
+    }
+}
+
+table! {
+    /// The changes of the units on hand that have left `stock_movements`. They do not expire.
+    PAST_STOCK_MOVEMENTS {
+        name: "past_stock_movements",
+        kind: INVENTORY,
+        owner: &["sku", "location_id", "seq"],
+        key: &["sku", "location_id", "seq"],
+    }
+    fn add_past_movement(sku: &Sku, location: LocationId, seq: u64, record: &MovementRecord) {
+        sku TEXT = sku,
+        location_id TEXT = location,
+        /// The sequence number of the movement's event
+        seq INTEGER = seq,
+        /// As in `stock_movements`
+        reason TEXT = json(&record.reason),
+        on_hand_change INTEGER = record.change.on_hand,
+        on_hand_after INTEGER = record.after.on_hand,
+        order_id TEXT = record.order_id,
+        note TEXT = record.note.as_ref(),
+        created_at TEXT = record.at,
     }
 }

@@ -14,10 +14,9 @@ use crate::order::history;
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
-use crate::version::ORDER_HISTORY_SINCE;
+use crate::version::{ORDER_HISTORY_SINCE, STOCK_HISTORY_SINCE};
 
-/// The maximum number of keys of one trim. It stays below the bound of 1,000, however many keys the last
-/// batch needs.
+/// The number of keys at which a trim takes no further batch. It is below the bound of 1,000 of early active versions.
 const MAX_KEYS: usize = 900;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -26,7 +25,8 @@ const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 /// A batch goes if all its events are below `below` and older than their topic's retention, and if no client
 /// may still ask for the response stored with it. The feed has one beginning, so the longest retention at its
 /// front holds up the rest. The last batch always stays, because it has the counters. What the removed
-/// movements did to stock is added to the opening levels of their rows. Orders keep their steps.
+/// movements did to stock is added to the opening levels of their rows. Orders keep their steps, and stock
+/// rows their movements.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrimEvents {
     pub fence: Fence,
@@ -54,6 +54,14 @@ impl Execute for TrimEvents {
             if ctx.tx.changed_keys() + keys > MAX_KEYS && removed > 0 {
                 more = true;
                 break;
+            }
+            if ctx.active_version >= STOCK_HISTORY_SINCE {
+                let added = inventory::history::keep(ctx.tx, first, &batch, MAX_KEYS)?;
+                // A large batch needs all keys of a command for itself, so earlier commands keep its movements.
+                if keys > MAX_KEYS && added > 0 {
+                    more = true;
+                    break;
+                }
             }
             for (order, events) in steps {
                 history::keep_step(ctx.tx, order, &batch, events)?;
