@@ -276,6 +276,8 @@ registry! {
         15 => inventory::TakenByRestore;
         16 => payment::WaitingBalances;
         17 => order::history::OrderHistories;
+        18 => order::retention::RetentionCursors;
+        19 => order::retention::OrdersToAnonymize;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

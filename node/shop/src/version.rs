@@ -255,6 +255,8 @@ pub const ENDED_OFFERS_SINCE: u32 = 12;
 pub const ORDER_HISTORY_SINCE: u32 = 12;
 /// Changes of the units on hand outlast the feed.
 pub const STOCK_HISTORY_SINCE: u32 = 12;
+/// The settings can have periods after which orders are anonymized.
+pub const RETENTION_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

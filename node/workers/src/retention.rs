@@ -1,6 +1,6 @@
 //! Deletes records whose retention period has ended: stored idempotent responses, abandoned carts, finished
 //! notifications and text messages, ended sessions and codes, old entries of the audit trail, expired imports and notices, the erased
-//! buyers of old invoices, and events that every worker has read.
+//! buyers of old invoices, and events that every worker has read. Last, it anonymizes old orders.
 //! Before that, it completes the indexes of failed refunds and of guests' orders for orders older than
 //! the indexes, and opens the ledgers of older orders.
 //!
@@ -19,7 +19,10 @@ use shop::ids::CartId;
 use shop::import::{self, TrimImports};
 use shop::invoice::{EraseBuyers, InvoicesToErase};
 use shop::lease::Fence;
-use shop::order::{IndexGuestOrders, OpenLedgers, guest_orders_are_indexed, ledgers_are_opened};
+use shop::order::{
+    AnonymizeOrders, IndexGuestOrders, ListOldOrders, OpenLedgers, guest_orders_are_indexed,
+    ledgers_are_opened, retention,
+};
 use shop::outbox::cursor;
 use shop::payment::{self, IndexFailedRefunds};
 use shop::sms::{self, TrimMessages};
@@ -28,6 +31,7 @@ use shop::withdrawal::{self, TrimWithdrawals};
 use shop::{Command, Outcome};
 use shopnode_base::throttle::LONGEST_REST;
 use storage::{Read, Span};
+use tracing::error;
 
 use super::context::{WorkerContext, WorkerError};
 use super::outbox;
@@ -61,6 +65,8 @@ enum Stage {
     Withdrawals,
     Notices,
     Events,
+    OldOrders,
+    Anonymize,
 }
 
 impl Stage {
@@ -83,6 +89,8 @@ impl Stage {
                 | (Stage::Imports, Stage::Imports)
                 | (Stage::Buyers, Stage::Buyers)
                 | (Stage::Notices, Stage::Notices)
+                | (Stage::OldOrders, Stage::OldOrders)
+                | (Stage::Anonymize, Stage::Anonymize)
         )
     }
 }
@@ -238,7 +246,30 @@ impl Retention {
                 let below = context.read(seen_by_all).await?.saturating_add(1);
                 match context.submit(TrimEvents { fence, below }, None).await? {
                     Outcome::Broker(broker::Outcome::Trimmed { more: true, .. }) => Some(Stage::Events),
-                    _ => None,
+                    _ => Some(Stage::OldOrders),
+                }
+            }
+            Stage::OldOrders => {
+                let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
+                if !context.read(move |view| retention::has_unread(view, time)).await? {
+                    return Ok(Some(Stage::Anonymize));
+                }
+                context.submit(ListOldOrders { fence }, None).await?;
+                Some(Stage::OldOrders)
+            }
+            Stage::Anonymize => {
+                let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
+                if !context.read(move |view| retention::has_due(view, time)).await? {
+                    return Ok(None);
+                }
+                match context.submit_and_see(AnonymizeOrders {}, None).await {
+                    Ok(_) => Some(Stage::Anonymize),
+                    // A retry of this stage would keep the sweep from all others.
+                    Err(WorkerError::Refused(rejection)) => {
+                        error!(code = %rejection.code, detail = %rejection.detail, "cannot anonymize old orders");
+                        None
+                    }
+                    Err(other) => return Err(other),
                 }
             }
         })

@@ -28,6 +28,8 @@ pub const KEYS: &[Key] = &[
     Key { name: "wholesale_groups", kind: Kind::List(&[';', '\n', ',']) },
     Key { name: "cart_days", kind: Kind::Number },
     Key { name: "event_days", kind: Kind::Number },
+    Key { name: "anonymize_unpaid_after_days", kind: Kind::Number },
+    Key { name: "anonymize_all_after_days", kind: Kind::Number },
     Key { name: "skipped_setup_steps", kind: Kind::List(&[';', '\n', ',']) },
     // A rule has commas itself.
     Key { name: "search_synonyms", kind: Kind::List(&[';', '\n']) },

@@ -83,6 +83,15 @@ pub struct SettingsInput {
     pub cart_days: u32,
     #[schema(minimum = 1, maximum = 3650)]
     pub event_days: u32,
+    /// The days after its last change at which the personal data of an order that ended unpaid is erased. Null means never.
+    /// Setting or shortening it also requires the scope `customers:write`.
+    #[serde(default)]
+    #[schema(minimum = 30, maximum = 7300)]
+    pub anonymize_unpaid_after_days: Option<u32>,
+    /// The same for every finished order. Invoices keep their own retention period.
+    #[serde(default)]
+    #[schema(minimum = 180, maximum = 7300)]
+    pub anonymize_all_after_days: Option<u32>,
     /// Plain-text instructions for manual payments, such as the shop's bank details. Emails and the account
     /// page show them while payment is due.
     #[schema(max_length = 2000)]
@@ -128,6 +137,8 @@ impl SettingsInput {
             wholesale_groups: settings.wholesale_groups.clone(),
             cart_days: settings.cart_days,
             event_days: settings.event_days,
+            anonymize_unpaid_after_days: settings.anonymize_unpaid_after_days,
+            anonymize_all_after_days: settings.anonymize_all_after_days,
             payment_instructions: settings.payment_instructions.clone(),
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
@@ -159,6 +170,13 @@ impl SettingsInput {
         }
         checks.length("/cart_days", self.cart_days as usize, 1..=365, "days");
         checks.length("/event_days", self.event_days as usize, 1..=3_650, "days");
+        // The minimums leave time for late payments and chargebacks, and catch years that were typed as days.
+        if let Some(days) = self.anonymize_unpaid_after_days {
+            checks.length("/anonymize_unpaid_after_days", days as usize, 30..=7_300, "days");
+        }
+        if let Some(days) = self.anonymize_all_after_days {
+            checks.length("/anonymize_all_after_days", days as usize, 180..=7_300, "days");
+        }
         let instructions = self.payment_instructions.as_deref().unwrap_or_default().trim();
         checks.prose("/payment_instructions", instructions, 2_000);
         if let Some(days) = self.manual_payment_days {
@@ -210,6 +228,8 @@ impl SettingsInput {
             wholesale_groups: self.wholesale_groups,
             cart_days: self.cart_days,
             event_days: self.event_days,
+            anonymize_unpaid_after_days: self.anonymize_unpaid_after_days,
+            anonymize_all_after_days: self.anonymize_all_after_days,
             payment_instructions: (!instructions.is_empty()).then(|| instructions.to_owned()),
             time_zone: zone.flatten().and_then(|zone| zone.iana_name().map(str::to_owned)),
             search_synonyms: self.search_synonyms,
@@ -275,6 +295,10 @@ pub struct SettingsView {
     pub cart_days: u32,
     pub event_days: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub anonymize_unpaid_after_days: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub anonymize_all_after_days: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_instructions: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
@@ -313,6 +337,8 @@ impl From<&Settings> for SettingsView {
             wholesale_groups: settings.wholesale_groups.clone(),
             cart_days: settings.cart_days,
             event_days: settings.event_days,
+            anonymize_unpaid_after_days: settings.anonymize_unpaid_after_days,
+            anonymize_all_after_days: settings.anonymize_all_after_days,
             payment_instructions: settings.payment_instructions.clone(),
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),

@@ -168,6 +168,8 @@ pub(crate) fn in_words(name: &str) -> String {
         }
         "cart_days" => "how long carts are kept",
         "event_days" => "how long events are kept",
+        "anonymize_unpaid_after_days" => "when unpaid orders are anonymized",
+        "anonymize_all_after_days" => "when all orders are anonymized",
         "window_days" => "return period",
         "issue_on" => "when invoices are issued",
         other => other,

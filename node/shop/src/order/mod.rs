@@ -34,6 +34,7 @@ pub(crate) mod properties;
 pub mod quantities;
 pub mod queries;
 pub(crate) mod record;
+pub mod retention;
 mod safeguards;
 #[cfg(any(test, feature = "testing"))]
 pub mod scenario;

@@ -94,6 +94,12 @@ pub struct Settings {
     pub wholesale_groups: Vec<Slug>,
     #[serde(with = "Since::<10>")]
     pub checkout_fields: Vec<LineField>,
+    /// The days after its last change at which an order that ended unpaid loses its personal data; `None`: never.
+    #[serde(with = "Since::<12>")]
+    pub anonymize_unpaid_after_days: Option<u32>,
+    /// The same for every finished order.
+    #[serde(with = "Since::<12>")]
+    pub anonymize_all_after_days: Option<u32>,
 }
 
 storage::versioned!(Settings, 1);
@@ -127,6 +133,8 @@ impl Default for Settings {
             weight_unit: None,
             skipped_setup_steps: Vec::new(),
             checkout_fields: Vec::new(),
+            anonymize_unpaid_after_days: None,
+            anonymize_all_after_days: None,
         }
     }
 }

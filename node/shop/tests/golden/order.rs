@@ -328,6 +328,7 @@ fn orders() {
         part("keys of statuses", &Status::ALL.map(Status::key)),
         part("payment id", &PaymentId::of(ORDER, 3)),
         value("OrderHistory", &history()),
+        value("RetentionCursor", &shop::order::retention::RetentionCursor(ORDER)),
     ];
     check("order", golden);
 }

@@ -70,6 +70,7 @@ mod quantities;
 mod receivables;
 mod releases;
 mod restore;
+mod retention;
 mod retry;
 mod returns;
 mod script;
@@ -206,6 +207,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_traffic", traffic::play),
     ("from7_balance", balance::play),
     ("from7_histories", histories::play),
+    ("from7_retention", retention::play),
 ];
 
 /// Logs whose first orders are at versions below 7, at which no release sells. Only their entries are pinned.

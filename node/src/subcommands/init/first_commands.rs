@@ -11,6 +11,7 @@ use shop::settings::{Settings, UpdateSettings};
 use shop::staff::{InviteMember, OWNER, Personal};
 use shop::storefront::{Access, ImageFit, StorefrontSettings, UpdateStorefront};
 use shop::user::Scopes;
+use shop::version::RETENTION_SINCE;
 use shop::{Command, Currency};
 use shopnode_api_types::storefront::storefront_password;
 use shopnode_app::staff::invitation::Secret;
@@ -29,6 +30,8 @@ const MAX_IN_FLIGHT: usize = 64;
 
 /// The name of the first location until staff rename it.
 const FIRST_LOCATION: &str = "Main";
+/// After this time, a new shop anonymizes an unpaid order. It outlasts late payments and the questions of declined buyers.
+const UNPAID_ORDER_DAYS: u32 = 90;
 
 /// Submits the first commands, and returns the admin's API key. Only the demo has a `past`.
 pub(super) async fn submit(
@@ -59,6 +62,8 @@ fn settings(founding: &Founding) -> (Settings, StorefrontSettings) {
         currency: Currency::EUR,
         manual_payments: founding.manual_payments,
         manual_payments_for: founding.manual_payments.then_some(shop::payment::ManualPayers::Everyone),
+        anonymize_unpaid_after_days: (founding.active_version >= RETENTION_SINCE)
+            .then_some(UNPAID_ORDER_DAYS),
         ..Settings::of_new_shop()
     };
     let mut storefront = StorefrontSettings { image_fit: ImageFit::Fit, ..StorefrontSettings::default() };

@@ -23,7 +23,15 @@ use crate::invoices::country::{check_tax_id, tax_rules};
 use crate::kit::{Form, Page, Screen, done};
 
 /// The fields that belong to the settings. All others belong to the storefront.
-const OF_SETTINGS: [&str; 5] = ["store_name", "country", "currency", "time_zone", "weight_unit"];
+const OF_SETTINGS: [&str; 7] = [
+    "store_name",
+    "country",
+    "currency",
+    "time_zone",
+    "weight_unit",
+    "anonymize_unpaid_after_days",
+    "anonymize_all_after_days",
+];
 /// The database also has old names such as `US/Eastern` and `EST`.
 const CONTINENTS: [&str; 9] = [
     "Africa/",

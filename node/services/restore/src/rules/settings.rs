@@ -22,7 +22,8 @@ impl Revocable for Settings {
             discard: store_name, currency, hold_minutes, payment_deadline_minutes, automatic_capture, cart_days,
                 event_days, updated_at, revision, manual_payment_days, time_zone,
                 search_synonyms, guest_hold_percent, guest_hold_units, guest_hold_exempt_units,
-                country, weight_unit, skipped_setup_steps, checkout_fields
+                country, weight_unit, skipped_setup_steps, checkout_fields,
+                anonymize_unpaid_after_days, anonymize_all_after_days
         }
         match (self.hidden_from_public, hidden_from_public) {
             (_, Hidden::Nothing) => {}

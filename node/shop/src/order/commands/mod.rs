@@ -2,6 +2,7 @@
 
 mod add_note;
 mod adjust;
+mod anonymize;
 mod cancel;
 mod cancel_units;
 mod cancel_with_options;
@@ -18,6 +19,7 @@ mod expire;
 mod fulfil;
 mod index_guest_orders;
 mod issue_gift_cards;
+mod list_old;
 mod open_ledgers;
 mod place;
 mod place_draft;
@@ -63,6 +65,8 @@ crate::commands! {
     "adjust" => adjust::AdjustOrder { adds_data: false, audited: true, restore: Discard, since: 10, summary: "reduced an order's amount" },
     "open_ledgers" => open_ledgers::OpenLedgers { adds_data: false, audited: false, restore: Discard, since: 10 },
     "correct_fields" => correct_fields::CorrectFields { adds_data: true, audited: true, restore: Discard, since: 10, summary: "corrected an order's fields" },
+    "list_old" => list_old::ListOldOrders { adds_data: false, audited: false, restore: Discard, since: 12 },
+    "anonymize" => anonymize::AnonymizeOrders { adds_data: false, audited: false, restore: Repeat, erases: true, since: 12, summary: "anonymized old orders" },
 }
 
 #[cfg(test)]
