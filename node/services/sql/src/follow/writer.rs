@@ -34,12 +34,14 @@ const BACKLOG_CHECKPOINT_PAGES: u32 = 4096;
 /// How long a purge waits for readers, and the time until the next attempt.
 const PURGE_WAIT: Duration = Duration::from_millis(250);
 const PURGE_AGAIN: Duration = Duration::from_secs(2);
+/// The longest time between two purges. Rows can lose a part of their personal data, which asks for none.
+const MAX_PURGE_PAUSE: Duration = Duration::from_secs(3_600);
 
 pub(super) struct Writer {
     pub db: Connection,
     statements: BTreeMap<&'static str, Statements>,
     /// When to empty the journal, if it may hold erased data.
-    purge_at: Option<Instant>,
+    purge_at: Instant,
     /// That of the daily sums, once it is known. An idle follower then reads no file.
     zone: Option<String>,
 }
@@ -81,7 +83,7 @@ impl Writer {
         db.set_prepared_statement_cache_capacity(256);
         let statements = schema::tables().map(|table| (table.name, Statements::of(table))).collect();
         // The last run may have ended between an erasure and its purge.
-        Ok(Writer { db, statements, purge_at: Some(Instant::now()), zone: None })
+        Ok(Writer { db, statements, purge_at: Instant::now(), zone: None })
     }
 
     /// Returns the stored position, unless the database has another layout.
@@ -180,12 +182,12 @@ impl Writer {
         Ok(())
     }
 
-    /// Empties the journal after an erasure, because it holds earlier versions of pages.
+    /// Empties the journal after an erasure and once an hour, because it holds earlier versions of pages.
     pub fn purge(&mut self) -> Result<(), Error> {
-        if self.purge_at.is_some_and(|at| at <= Instant::now()) {
+        if self.purge_at <= Instant::now() {
             let is_blocked: bool =
                 self.db.query_one("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0))?;
-            self.purge_at = is_blocked.then(|| Instant::now() + PURGE_AGAIN);
+            self.purge_at = Instant::now() + if is_blocked { PURGE_AGAIN } else { MAX_PURGE_PAUSE };
         }
         Ok(())
     }
@@ -268,7 +270,11 @@ impl Writer {
                 changes.note(table, &stored, &rows, &difference)?;
             }
             if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {
-                self.purge_at.get_or_insert_with(Instant::now);
+                // A purge that readers have blocked keeps its time, so that no batch waits for them again.
+                let now = Instant::now();
+                if self.purge_at > now + PURGE_AGAIN {
+                    self.purge_at = now;
+                }
             }
         }
         Ok(age)

@@ -29,7 +29,7 @@ crate::commands! {
     "change_credentials" => change_credentials::ChangeCredentials { adds_data: false, audited: true, restore: Compare, since: 8, summary: "changed a staff member's sign-in" },
     "assign_role" => assign_role::AssignRole { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "assigned a role" },
     "set_standing" => set_standing::SetStanding { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "disabled or enabled a staff member" },
-    "remove_member" => remove_member::RemoveMember { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "removed a staff member" },
+    "remove_member" => remove_member::RemoveMember { adds_data: false, audited: true, restore: Repeat, erases: true, since: 8, summary: "removed a staff member" },
     "put_role" => put_role::PutRole { adds_data: true, audited: true, restore: Repeat, since: 8, summary: "saved a role" },
     "delete_role" => delete_role::DeleteRole { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "deleted a role" },
     "set_refund_limit" => set_refund_limit::SetRefundLimit { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "changed the refund limit" },
