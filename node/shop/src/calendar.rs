@@ -10,6 +10,8 @@ use crate::table;
 use crate::time::{Timestamp, civil_from_days, days_from_civil};
 
 const DAY_MILLIS: i64 = 86_400_000;
+/// Two changes a year, for 500 years.
+const MAX_KEPT_OFFSETS: usize = 1_000;
 
 table!(
     /// One record. Without it, days are those of UTC.
@@ -112,8 +114,24 @@ impl UtcOffsets {
 
     /// Returns the day of a time. The first offset also applies before its start.
     pub fn date(&self, at: Timestamp) -> Date {
-        let current = self.0.iter().rfind(|(from, _)| *from <= at).or(self.0.first());
-        let seconds = current.map_or(0, |(_, seconds)| i64::from(*seconds));
-        Date::of_days((at.millis() as i64 + seconds * 1_000).div_euclid(DAY_MILLIS))
+        Date::of_days((at.millis() as i64 + i64::from(self.seconds_at(at)) * 1_000).div_euclid(DAY_MILLIS))
+    }
+
+    /// Returns these offsets until `now`, and the `later` ones from then on. Documents have named the days of the past.
+    pub fn continued(&self, now: Timestamp, later: Self) -> Self {
+        if self.0.is_empty() {
+            return later;
+        }
+        let mut all = Vec::from_iter(self.0.iter().copied().filter(|(from, _)| *from <= now));
+        if later.seconds_at(now) != self.seconds_at(now) {
+            all.push((now, later.seconds_at(now)));
+        }
+        all.extend(later.0.into_iter().filter(|(from, _)| *from > now));
+        Self(all.split_off(all.len().saturating_sub(MAX_KEPT_OFFSETS)))
+    }
+
+    fn seconds_at(&self, at: Timestamp) -> i32 {
+        let begun = self.0.partition_point(|(from, _)| *from <= at);
+        self.0.get(begun.saturating_sub(1)).map_or(0, |(_, seconds)| *seconds)
     }
 }

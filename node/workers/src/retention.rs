@@ -2,7 +2,8 @@
 //! notifications and text messages, ended sessions and codes, old entries of the audit trail, expired imports and notices, the erased
 //! buyers of old invoices, and events that every worker has read. Last, it anonymizes old orders.
 //! Before that, it completes the indexes of failed refunds and of guests' orders for orders older than
-//! the indexes, and opens the ledgers of older orders.
+//! the indexes, and opens the ledgers of older orders. It also renews the offsets of the shop's time zone, whose rules
+//! a release may have changed.
 //!
 //! One sweep follows another after a long pause. Each step is one bounded command, and apply decides by log
 //! time which records go.
@@ -17,7 +18,7 @@ use shop::email::{self, ListPreOrders, TrimNotifications, pre_orders};
 use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::ids::CartId;
 use shop::import::{self, TrimImports};
-use shop::invoice::{EraseBuyers, InvoicesToErase};
+use shop::invoice::{EraseBuyers, InvoicesToErase, SetUtcOffsets};
 use shop::lease::Fence;
 use shop::order::{
     AnonymizeOrders, IndexGuestOrders, ListOldOrders, OpenLedgers, guest_orders_are_indexed,
@@ -27,8 +28,10 @@ use shop::outbox::cursor;
 use shop::payment::{self, IndexFailedRefunds};
 use shop::sms::{self, TrimMessages};
 use shop::user::{TrimAccounts, accounts_need_trimming};
+use shop::version::INVOICES_SINCE;
 use shop::withdrawal::{self, TrimWithdrawals};
 use shop::{Command, Outcome};
+use shopnode_api_types::invoice::renewed_offsets;
 use shopnode_base::throttle::LONGEST_REST;
 use storage::{Read, Span};
 use tracing::error;
@@ -49,6 +52,7 @@ const INDEXED_PER_STEP: u32 = 150;
 /// The position of a sweep.
 #[derive(Debug, Clone, Copy)]
 enum Stage {
+    TimeZone,
     FailedRefunds,
     GuestOrders,
     Ledgers,
@@ -71,7 +75,10 @@ enum Stage {
 
 impl Stage {
     fn deletes(self) -> bool {
-        !matches!(self, Stage::FailedRefunds | Stage::GuestOrders | Stage::Ledgers | Stage::PreOrders)
+        !matches!(
+            self,
+            Stage::TimeZone | Stage::FailedRefunds | Stage::GuestOrders | Stage::Ledgers | Stage::PreOrders
+        )
     }
 
     /// Returns whether `next` continues the same scan through many records.
@@ -112,6 +119,16 @@ impl Retention {
         let fence = fence.clone();
         let now = context.now();
         Ok(match stage {
+            Stage::TimeZone => {
+                // The offsets change from `now` on, so it must be the real time.
+                if !context.doubts_time()
+                    && context.active_version() >= INVOICES_SINCE
+                    && let Some(offsets) = context.read(move |view| renewed_offsets(view, now)).await?
+                {
+                    context.submit(SetUtcOffsets { offsets }, None).await?;
+                }
+                Some(Stage::FailedRefunds)
+            }
             Stage::FailedRefunds => {
                 let step = Command::from(IndexFailedRefunds { fence, orders: INDEXED_PER_STEP });
                 let complete =
@@ -298,7 +315,7 @@ impl Reconciler for Retention {
             if self.rests_until.is_some_and(|until| Instant::now() < until) {
                 return Ok(Pass::Idle);
             }
-            let stage = self.stage.unwrap_or(Stage::FailedRefunds);
+            let stage = self.stage.unwrap_or(Stage::TimeZone);
             if stage.deletes() && context.doubts_time() {
                 return Ok(Pass::Idle);
             }

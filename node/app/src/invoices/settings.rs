@@ -12,7 +12,9 @@ use shop::pricing::tax::{self, TaxReason};
 use shop::settings::settings;
 use shop::user::Address;
 use shop::{Private, Timestamp};
-use shopnode_api_types::invoice::{InvoiceSettingsView, patch_invoice_settings, utc_offsets};
+use shopnode_api_types::invoice::{
+    InvoiceSettingsView, patch_invoice_settings, renewed_offsets, utc_offsets,
+};
 use shopnode_api_types::settings::time_zone;
 use shopnode_gateway::{Call, CommandResult, File, Problem, ReadResult, expected_revision};
 use storage::{Read, Span, View};
@@ -41,7 +43,7 @@ pub async fn update_invoice_settings(
     let current = call.read_records(|view| Ok(invoicing(view)?)).await?.value;
     let mut command = patch_invoice_settings(&current, patch)?;
     command.if_revision = Some(expected.revision(current.revision));
-    store_offsets(call, true).await?;
+    store_first_offsets(call).await?;
     let done = call.execute(command, fingerprint).await?;
     let now = done.at;
     issue_waiting(call, done.index).await?;
@@ -75,20 +77,24 @@ pub(crate) async fn issue_waiting(call: &Call, index: u64) -> Result<(), Problem
     Ok(())
 }
 
-/// Makes the dates of future invoices and of pre-orders follow the shop's time zone. Call it after each change of the shop's settings.
+/// Makes the shop's days follow its time zone from now on. Call it after each change of the shop's settings.
 ///
 /// # Errors
 /// As [`Call::execute_further`].
 pub async fn follow_time_zone(call: &Call) -> Result<(), Problem> {
-    store_offsets(call, false).await
+    let found = call.read_records(|view| Ok(renewed_offsets(view, call.app.clock.now())?));
+    if let Some(offsets) = found.await?.value {
+        call.execute_further(SetUtcOffsets { offsets }).await?;
+    }
+    Ok(())
 }
 
-/// Stores the offsets if they have changed. A shop that has none gets them with `even_the_first`, or once it has a time zone.
-async fn store_offsets(call: &Call, even_the_first: bool) -> Result<(), Problem> {
+/// Stores the offsets before the first invoice, also those of UTC, so that a later zone does not move the days that it names.
+async fn store_first_offsets(call: &Call) -> Result<(), Problem> {
     let found = call.read_records(|view| Ok((settings(view)?.time_zone, UtcOffsets::read(view)?)));
     let (zone, stored) = found.await?.value;
-    let offsets = utc_offsets(&time_zone(zone.as_deref()), call.app.clock.now());
-    if offsets != stored && (even_the_first || zone.is_some() || !stored.0.is_empty()) {
+    if stored.0.is_empty() {
+        let offsets = utc_offsets(&time_zone(zone.as_deref()), call.app.clock.now());
         call.execute_further(SetUtcOffsets { offsets }).await?;
     }
     Ok(())

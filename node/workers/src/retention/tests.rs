@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use shop::actor::Caller;
 use shop::broker::Events;
+use shop::calendar::UtcOffsets;
 use shop::cart::{self, Carts, CreateCart};
 use shop::catalog::{Backorder, Content, CreateCategory, CreateProduct, Status, VariantContent};
 use shop::cluster::RaiseActiveVersion;
@@ -14,8 +15,10 @@ use shop::idempotency::{Replies, RepliesByEpoch};
 use shop::ids::{CartId, OrderId, RequestId};
 use shop::inventory::CreateLocation;
 use shop::lease::{Fence, TakeLease, lease};
+use shop::invoice::SetUtcOffsets;
 use shop::order::{self, CancelOrder, GuestOrders, guest_orders_are_indexed};
 use shop::payment::{self, PaymentsByState, State};
+use shop::settings::{Settings, UpdateSettings};
 use shop::version::{FIRST_VERSION, VERSIONS};
 use shop::{Actor, Command, Currency, Money, Outcome, Timestamp};
 use shopnode_base::clock::SystemClock;
@@ -276,6 +279,28 @@ async fn orders_from_before_the_index_are_added_to_it_when_the_version_is_raised
     let of_guests = view.scan::<GuestOrders>(Span::all()).count();
     assert_eq!(of_guests, INDEXED_PER_STEP as usize + 1);
     drop(view);
+    drop(replica);
+    cluster.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn new_rules_of_the_time_zone_are_committed_unasked() {
+    let cluster = Cluster::over_quic(1).await;
+    let replica = cluster.replica(1).clone();
+    for to in FIRST_VERSION + 1..=VERSIONS.most {
+        run(&replica, RaiseActiveVersion { to, program: "test".into() }).await;
+    }
+    let settings = Settings { time_zone: Some("Asia/Tokyo".into()), ..Settings::default() };
+    run(&replica, UpdateSettings { if_revision: None, settings }).await;
+    let former = (Timestamp::default(), 8 * 3_600);
+    run(&replica, SetUtcOffsets { offsets: UtcOffsets(vec![former]) }).await;
+
+    let stored = || UtcOffsets::read(&replica.store.view().in_scope(STORE)).unwrap().0;
+    let (stop, worker) = start(&cluster, &replica);
+    until("the offsets stay as they were", || stored().len() == 2).await;
+    stop.cancel();
+    worker.await.unwrap();
+    assert_eq!((stored()[0], stored()[1].1), (former, 9 * 3_600));
     drop(replica);
     cluster.close().await;
 }

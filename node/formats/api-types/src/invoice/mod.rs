@@ -10,7 +10,9 @@ use shop::invoice::Kind;
 use shop::{Code, Rejection, Timestamp};
 use utoipa::{IntoParams, ToSchema};
 
-pub use self::settings::{InvoiceSettingsView, NextInvoiceNumbers, patch_invoice_settings, utc_offsets};
+pub use self::settings::{
+    InvoiceSettingsView, NextInvoiceNumbers, patch_invoice_settings, renewed_offsets, utc_offsets,
+};
 pub use self::view::{
     InvoiceBuyerView, InvoiceLineView, InvoiceReferenceView, InvoiceSellerView, InvoiceTaxGroupView,
     InvoiceTaxView, InvoiceView,

@@ -201,6 +201,17 @@ fn trimmed(text: &mut Option<String>) -> Option<&str> {
     text.as_deref()
 }
 
+/// Returns the offsets to commit, if the stored ones do not follow the shop's zone from `now` on.
+pub fn renewed_offsets(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<UtcOffsets>, Fault> {
+    let zone = shop::settings::settings(read)?.time_zone;
+    let stored = UtcOffsets::read(read)?;
+    if zone.is_none() && stored.0.is_empty() {
+        return Ok(None);
+    }
+    let offsets = stored.continued(now, utc_offsets(&crate::settings::time_zone(zone.as_deref()), now));
+    Ok((offsets != stored).then_some(offsets))
+}
+
 /// Returns a zone's offsets for about 30 years. The result stays the same until the zone's next change.
 pub fn utc_offsets(zone: &TimeZone, now: Timestamp) -> UtcOffsets {
     let now = jiff::Timestamp::from_millisecond(now.millis().cast_signed()).unwrap_or_default();
@@ -263,5 +274,20 @@ mod tests {
         assert_eq!(day("2026-12-31T22:30:00Z"), "2026-12-31");
         assert_eq!(day("2026-12-31T23:30:00Z"), "2027-01-01");
         assert_eq!(day("2055-06-30T22:30:00Z"), "2055-07-01");
+    }
+
+    #[test]
+    fn past_days_survive_a_save_and_a_change_of_zone() {
+        let time = |text: &str| text.parse::<Timestamp>().unwrap();
+        let of = |zone, now| utc_offsets(&time_zone(Some(zone)), now);
+        let [summer, winter, spring] =
+            ["2026-07-01T22:30:00Z", "2026-12-01T22:30:00Z", "2027-04-01T16:00:00Z"].map(time);
+        let saved = of("Europe/Berlin", summer).continued(winter, of("Europe/Berlin", winter));
+        let later = winter.plus_millis(1);
+        assert_eq!(saved.continued(later, of("Europe/Berlin", later)), saved, "nothing is left to commit");
+
+        let moved = saved.continued(spring, of("Asia/Tokyo", spring));
+        let days = [summer, winter, spring.minus_millis(1), spring].map(|at| moved.date(at).to_string());
+        assert_eq!(days, ["2026-07-02", "2026-12-01", "2027-04-01", "2027-04-02"]);
     }
 }
