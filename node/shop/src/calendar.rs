@@ -6,8 +6,10 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use storage::{Fault, Read, ReadBytes};
 
+use crate::ctx::Ctx;
 use crate::table;
 use crate::time::{Timestamp, civil_from_days, days_from_civil};
+use crate::version::{VERSIONS, WHOLE_DAYS_SINCE};
 
 const DAY_MILLIS: i64 = 86_400_000;
 /// Two changes a year, for 500 years.
@@ -46,9 +48,18 @@ impl Date {
         Self { year: year as u16, month: month as u8, day: day as u8 }
     }
 
+    /// Returns the days since 1970-01-01.
+    fn days(self) -> i64 {
+        days_from_civil(self.year.into(), self.month.into(), self.day.into())
+    }
+
+    pub fn plus_days(self, days: u32) -> Self {
+        Self::of_days(self.days() + i64::from(days))
+    }
+
     /// Returns a time at which this day is over in every time zone.
     pub fn over_at(self) -> Timestamp {
-        let days = days_from_civil(self.year.into(), self.month.into(), self.day.into());
+        let days = self.days();
         Timestamp::from_millis(u64::try_from(days * DAY_MILLIS + DAY_MILLIS * 3 / 2).unwrap_or_default())
     }
 }
@@ -106,10 +117,20 @@ impl UtcOffsets {
 
     /// Returns the first moment of a day. Where the clocks skip midnight, that is the time of their change.
     pub fn start_of(&self, date: Date) -> Timestamp {
-        let midnight = days_from_civil(date.year.into(), date.month.into(), date.day.into()) * DAY_MILLIS;
-        let at = |seconds: i32| Timestamp::from_millis((midnight - i64::from(seconds) * 1_000).max(0) as u64);
-        let candidates = self.0.iter().map(|(from, seconds)| at(*seconds).max(*from));
-        candidates.filter(|time| self.date(*time) >= date).min().unwrap_or(at(0))
+        self.possible_starts(date).min().unwrap_or(midnight(date, 0))
+    }
+
+    /// Returns the first moment after a day. If a change of zone brings the day back, that is its second end.
+    pub fn end_of(&self, date: Date) -> Timestamp {
+        let next = date.plus_days(1);
+        let ends = self.possible_starts(next).filter(|time| self.date(time.minus_millis(1)) < next);
+        ends.max().unwrap_or_else(|| self.start_of(next))
+    }
+
+    /// Returns the day's midnights and the changes of the offset at which the day has begun.
+    fn possible_starts(&self, date: Date) -> impl Iterator<Item = Timestamp> {
+        let candidates = self.0.iter().map(move |(from, seconds)| midnight(date, *seconds).max(*from));
+        candidates.filter(move |time| self.date(*time) >= date)
     }
 
     /// Returns the day of a time. The first offset also applies before its start.
@@ -133,5 +154,101 @@ impl UtcOffsets {
     fn seconds_at(&self, at: Timestamp) -> i32 {
         let begun = self.0.partition_point(|(from, _)| *from <= at);
         self.0.get(begun.saturating_sub(1)).map_or(0, |(_, seconds)| *seconds)
+    }
+}
+
+fn midnight(date: Date, offset_seconds: i32) -> Timestamp {
+    Timestamp::from_millis((date.days() * DAY_MILLIS - i64::from(offset_seconds) * 1_000).max(0) as u64)
+}
+
+/// Counts the days of payment terms and other periods.
+///
+/// The default is the rule below active version 12: a day is any 24 hours, so a period ends at the time at which it began.
+#[derive(Debug, Clone, Default)]
+pub struct Calendar(Option<UtcOffsets>);
+
+impl Calendar {
+    /// Returns the calendar for what is only shown. Use [`Calendar::at`] to predict what a command does.
+    pub fn read(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        Self::at(read, VERSIONS.most)
+    }
+
+    pub fn at(read: &dyn ReadBytes, active_version: u32) -> Result<Self, Fault> {
+        Ok(Self((active_version >= WHOLE_DAYS_SINCE).then(|| UtcOffsets::read(read)).transpose()?))
+    }
+
+    pub(crate) fn of(ctx: &Ctx<'_, '_>) -> Result<Self, Fault> {
+        Self::at(&*ctx.tx, ctx.active_version)
+    }
+
+    /// Returns the same time of day, `days` days later. It is on that day even if the clocks change.
+    pub fn after(&self, from: Timestamp, days: u32) -> Timestamp {
+        let Some(offsets) = &self.0 else {
+            return from.plus_millis(u64::from(days) * DAY_MILLIS.cast_unsigned());
+        };
+        let first = offsets.date(from);
+        let last = first.plus_days(days);
+        let same_time = offsets.start_of(last).plus_millis(from.since(offsets.start_of(first)));
+        same_time.min(offsets.end_of(last).minus_millis(1))
+    }
+
+    /// Returns the last millisecond of a time's day, which pages show as that day.
+    pub fn last_moment(&self, at: Timestamp) -> Timestamp {
+        self.0.as_ref().map_or(at, |offsets| offsets.end_of(offsets.date(at)).minus_millis(1))
+    }
+
+    /// Returns the last millisecond of a period. The day of `from` does not count.
+    pub fn deadline(&self, from: Timestamp, days: u32) -> Timestamp {
+        self.last_moment(self.after(from, days))
+    }
+
+    /// Returns by how many days `to` is later than `from`, or 0.
+    pub fn days_between(&self, from: Timestamp, to: Timestamp) -> u64 {
+        match &self.0 {
+            Some(offsets) => (offsets.date(to).days() - offsets.date(from).days()).max(0).cast_unsigned(),
+            None => to.since(from) / DAY_MILLIS.cast_unsigned(),
+        }
+    }
+
+    /// Returns a time, or the start of a day that a document has named for it, if that is later.
+    pub(crate) fn not_before(&self, at: Timestamp, named: Option<Date>) -> Timestamp {
+        self.0.as_ref().zip(named).map_or(at, |(offsets, date)| at.max(offsets.start_of(date)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Calendar, UtcOffsets};
+    use crate::time::Timestamp;
+
+    fn time(text: &str) -> Timestamp {
+        text.parse().unwrap()
+    }
+
+    #[test]
+    fn a_period_ends_with_its_last_day_although_the_clocks_change() {
+        let changes = [
+            ("1970-01-01T00:00:00Z", 3_600),
+            ("2026-03-29T01:00:00Z", 7_200),
+            ("2026-10-25T01:00:00Z", 3_600),
+        ];
+        let berlin = Calendar(Some(UtcOffsets(changes.map(|(from, seconds)| (time(from), seconds)).into())));
+        for (from, days, deadline) in [
+            ("2026-05-10T08:00:00+02:00", 7, "2026-05-17T23:59:59.999+02:00"),
+            ("2026-03-20T23:30:00+01:00", 14, "2026-04-03T23:59:59.999+02:00"),
+            ("2026-03-28T23:30:00+01:00", 1, "2026-03-29T23:59:59.999+02:00"),
+            ("2026-10-20T00:30:00+02:00", 14, "2026-11-03T23:59:59.999+01:00"),
+            ("2026-10-25T23:30:00+01:00", 1, "2026-10-26T23:59:59.999+01:00"),
+        ] {
+            assert_eq!(berlin.deadline(time(from), days), time(deadline), "{from}");
+            assert_eq!(berlin.days_between(time(from), time(deadline)), u64::from(days), "{from}");
+        }
+    }
+
+    #[test]
+    fn a_day_that_a_change_of_zone_brings_back_lasts_until_its_second_end() {
+        let moved = time("2026-01-02T02:00:00+01:00");
+        let offsets = UtcOffsets(vec![(Timestamp::default(), 3_600), (moved, -5 * 3_600)]);
+        assert_eq!(offsets.end_of(offsets.date(moved)), time("2026-01-02T00:00:00-05:00"));
     }
 }

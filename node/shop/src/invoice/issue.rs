@@ -255,7 +255,7 @@ impl Issuer<'_> {
             invoice.authorized = content::authorized(order, others, invoice.open_amount());
             invoice.payment_means = Some(content::payment_means(order));
             invoice.replaces = replaced(&*ctx.tx, invoiced)?;
-            let due_at = invoice_due_at(&*ctx.tx, order, &invoice)?.filter(|_| invoice.open_amount() > 0);
+            let due_at = invoice_due_at(ctx, order, &invoice)?.filter(|_| invoice.open_amount() > 0);
             invoice.due_on = due_at.map(|at| offsets.date(at)).or(invoice.due_on).or(Some(date));
         }
         if has_details {

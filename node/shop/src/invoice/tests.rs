@@ -7,7 +7,7 @@ use super::{
     UpdateInvoiceSettings,
 };
 use crate::actor::Caller;
-use crate::calendar::UtcOffsets;
+use crate::calendar::{Calendar, UtcOffsets};
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
 use crate::codes::Code;
@@ -350,12 +350,15 @@ fn a_download_on_invoice_is_invoiced_and_falls_due() {
         let mut desk = with_ebook(issue_on);
         let alone = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("EBOOK", 1)]) });
         let mixed = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("EBOOK", 1), ("MUG", 1)]) });
-        assert_eq!((totals(&desk, mixed), desk.order(mixed).payment_due_at()), (vec![], None));
+        assert_eq!(
+            (totals(&desk, mixed), desk.order(mixed).payment_due_at(&Calendar::default())),
+            (vec![], None)
+        );
         ship(&mut desk, mixed, &[]);
         for (order, total) in [(alone, 600), (mixed, 2_580)] {
             let expected = Vec::from_iter((issue_on != IssueOn::Never).then_some(total));
             assert_eq!(totals(&desk, order), expected);
-            assert!(desk.order(order).payment_due_at().is_some());
+            assert!(desk.order(order).payment_due_at(&Calendar::default()).is_some());
             desk.harness.ok(MarkPaid { order });
             assert_eq!(totals(&desk, order), expected);
         }

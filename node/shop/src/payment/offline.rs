@@ -6,6 +6,7 @@ use storage::{Fault, ReadBytes, Since};
 use utoipa::ToSchema;
 
 use crate::actor::Actor;
+use crate::calendar::Calendar;
 use crate::catalog::Slug;
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -21,7 +22,6 @@ use crate::version::{DEFAULT_METHOD_SINCE, RECEIVABLES_SINCE};
 
 /// The days that a prepayment may take, unless its method says otherwise.
 pub const DEFAULT_DAYS: u32 = 7;
-const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// A way to pay outside the shop. An order chooses it with the provider `manual`, and its `id` as `method`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -204,19 +204,19 @@ pub(crate) fn begin(
         return Err(Rejection::at(Code::ProviderNotEnabled, pointer, detail).into());
     }
     let now = ctx.now;
-    let after = |days: u32| now.plus_millis(u64::from(days) * DAY_MILLIS);
+    let calendar = Calendar::of(ctx)?;
     let days = (method.kind == OfflineKind::Prepayment).then(|| method.days.unwrap_or(DEFAULT_DAYS));
     if let Some(attempt) = order.attempts.last_mut() {
         attempt.method = method.id.to_string();
         attempt.offline = Some(Box::new(method.terms()));
-        attempt.act_until = days.map(after);
+        attempt.act_until = days.map(|days| calendar.deadline(now, days));
         if method.kind == OfflineKind::Invoice && ctx.active_version >= RECEIVABLES_SINCE {
             attempt.receivable.days = method.days;
         }
     }
     let reminder = days.map(|days| method.remind_after_days.unwrap_or(days / 2));
     if let Some(days) = reminder.filter(|days| *days > 0) {
-        ctx.tx.put::<PaymentReminders>(&(after(days), id), &Present)?;
+        ctx.tx.put::<PaymentReminders>(&(calendar.after(now, days), id), &Present)?;
     }
     Ok(())
 }

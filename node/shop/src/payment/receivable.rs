@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Span};
 
+use crate::calendar::Calendar;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice::{self, Invoice, Invoices, Kind};
@@ -19,7 +20,6 @@ use crate::version::{PROMPT_INVOICES_SINCE, RECEIVABLES_SINCE};
 
 /// The days to pay an invoice, unless its method says otherwise.
 const DEFAULT_DAYS: u32 = 30;
-pub(super) const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// The payment term of a manual payment, and its reminders.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,28 +65,34 @@ impl Order {
 
     /// Returns when the latest invoice is due. Without an invoice, the days count from the first shipment. `None` if they have
     /// not begun, if no manual payment is due, and for cash on delivery.
-    pub fn payment_due_at(&self) -> Option<Timestamp> {
+    pub fn payment_due_at(&self, calendar: &Calendar) -> Option<Timestamp> {
         let (_, attempt) = awaited(self)?;
         let shipped_at = self.shipments().next().map(|(_, shipment)| shipment.shipped_at);
-        attempt.receivable.invoiced_at.or(shipped_at).map(|from| due_at(attempt, from)).or(attempt.act_until)
+        attempt
+            .receivable
+            .invoiced_at
+            .or(shipped_at)
+            .map(|from| due_at(calendar, attempt, from))
+            .or(attempt.act_until)
     }
 }
 
 /// Returns what is overdue of an order.
 pub fn overdue(
     read: &dyn ReadBytes,
+    calendar: &Calendar,
     id: OrderId,
     order: &Order,
     now: Timestamp,
 ) -> Result<Option<Overdue>, Fault> {
     let Some((_, attempt)) = awaited(order) else { return Ok(None) };
-    let mut parts = unpaid(read, id, order)?;
+    let mut parts = unpaid(read, calendar, id, order)?;
     // The buyer has all of the last day.
-    parts.retain(|part| part.amount > 0 && part.due_at.plus_millis(DAY_MILLIS) <= now);
+    parts.retain(|part| part.amount > 0 && calendar.days_between(part.due_at, now) > 0);
     Ok(parts.last().map(|&Unpaid { due_at, .. }| Overdue {
         amount: parts.iter().map(|part| part.amount).sum(),
         due_at,
-        days: now.since(due_at) / DAY_MILLIS,
+        days: calendar.days_between(due_at, now),
         receivable: attempt.receivable,
     }))
 }
@@ -101,6 +107,7 @@ pub fn list_overdue(
     let key = |id: OrderId| (Status::Open.key(), id);
     let span = Span::<OrdersByStatus>::after(&key(after.unwrap_or(OrderId([0; 16]))))
         .until(&key(OrderId([0xff; 16])));
+    let calendar = Calendar::read(read)?;
     let mut items = Vec::new();
     let mut last = None;
     for (looked_at, entry) in read.scan(span).enumerate() {
@@ -110,7 +117,7 @@ pub fn list_overdue(
         }
         last = Some(id);
         if let Some(order) = read.get::<Orders>(&id)?
-            && let Some(overdue) = overdue(read, id, &order, now)?
+            && let Some(overdue) = overdue(read, &calendar, id, &order, now)?
         {
             items.push((id, order, overdue));
         }
@@ -120,12 +127,12 @@ pub fn list_overdue(
 
 /// Returns when an invoice is due, if the order awaits a manual payment.
 pub(crate) fn invoice_due_at(
-    read: &dyn ReadBytes,
+    ctx: &Ctx<'_, '_>,
     order: &Order,
     invoice: &Invoice,
 ) -> Result<Option<Timestamp>, Fault> {
     let Some((_, attempt)) = awaited(order) else { return Ok(None) };
-    Ok(Some(due_at(attempt, term_start(read, invoice)?)))
+    Ok(Some(due_at(&Calendar::of(ctx)?, attempt, term_start(&*ctx.tx, invoice)?)))
 }
 
 /// Counts the days from the latest invoice, or from the order if nothing ships, and plans the next reminder.
@@ -141,7 +148,8 @@ pub(crate) fn after_invoicing(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Or
         let invoiced_at = latest.map(|(_, invoice)| term_start(&*ctx.tx, invoice)).transpose()?;
         order.attempts[position].receivable.invoiced_at =
             invoiced_at.or(ships_nothing.then_some(order.created_at));
-        reminders::plan(ctx, id, order, order.payment_due_at())?;
+        let due_at = order.payment_due_at(&Calendar::of(ctx)?);
+        reminders::plan(ctx, id, order, due_at)?;
     }
     Ok(())
 }
@@ -168,18 +176,24 @@ fn term_start(read: &dyn ReadBytes, invoice: &Invoice) -> Result<Timestamp, Faul
     Ok(start)
 }
 
-fn due_at(attempt: &Attempt, from: Timestamp) -> Timestamp {
-    let days = u64::from(attempt.receivable.days.unwrap_or(DEFAULT_DAYS));
-    attempt.act_until.unwrap_or(from.max(attempt.created_at).plus_millis(days * DAY_MILLIS))
+/// Returns a time on the last day to pay.
+fn due_at(calendar: &Calendar, attempt: &Attempt, from: Timestamp) -> Timestamp {
+    let days = attempt.receivable.days.unwrap_or(DEFAULT_DAYS);
+    attempt.act_until.unwrap_or_else(|| calendar.after(from.max(attempt.created_at), days))
 }
 
 /// Returns the unpaid parts of a manual payment whose term has begun, newest first.
-pub fn unpaid(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<Unpaid>, Fault> {
+pub fn unpaid(
+    read: &dyn ReadBytes,
+    calendar: &Calendar,
+    id: OrderId,
+    order: &Order,
+) -> Result<Vec<Unpaid>, Fault> {
     let Some((_, attempt)) = awaited(order) else { return Ok(Vec::new()) };
     let documents = invoice::queries::of_order(read, id)?;
     if documents.is_empty() {
         let whole = |due_at| Unpaid { invoice_number: None, due_at, amount: order.due() };
-        return Ok(Vec::from_iter(order.payment_due_at().map(whole)));
+        return Ok(Vec::from_iter(order.payment_due_at(calendar).map(whole)));
     }
     let invoiced: i64 =
         documents.iter().map(|(_, document)| document.kind.sign() * document.total().amount).sum();
@@ -188,7 +202,9 @@ pub fn unpaid(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<Un
     for (_, invoice) in documents.iter().rev().filter(|(_, document)| document.kind == Kind::Invoice) {
         let part = open.min(invoice.total().amount);
         if part > 0 {
-            let due_at = due_at(attempt, term_start(read, invoice)?);
+            let by_term = due_at(calendar, attempt, term_start(read, invoice)?);
+            // The invoice may have been counted by an earlier rule, or in another zone.
+            let due_at = calendar.not_before(by_term, invoice.due_on);
             parts.push(Unpaid { invoice_number: Some(invoice.number.clone()), due_at, amount: part });
         }
         open -= part;

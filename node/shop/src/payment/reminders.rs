@@ -2,13 +2,14 @@
 
 use storage::Fault;
 
+use crate::calendar::Calendar;
 use crate::ctx::Ctx;
 use crate::email::{self, Kind, PaymentReminders};
 use crate::ids::OrderId;
 use crate::order::Order;
 use crate::order::record::Draft;
 use crate::payment::offline::OfflineKind;
-use crate::payment::receivable::{DAY_MILLIS, awaited, overdue};
+use crate::payment::receivable::{awaited, overdue};
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::tables::Present;
@@ -31,7 +32,8 @@ pub(crate) fn send_planned(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<(), Hal
     let Some(mut draft) = Draft::find(ctx, id)?.filter(|draft| draft.order.personal.is_some()) else {
         return Ok(());
     };
-    let due_at = overdue(&*ctx.tx, id, &draft.order, ctx.now)?.map(|overdue| overdue.due_at);
+    let due_at =
+        overdue(&*ctx.tx, &Calendar::of(ctx)?, id, &draft.order, ctx.now)?.map(|overdue| overdue.due_at);
     let is_time = next_at(ctx, &draft.order, due_at)?.is_some_and(|at| at <= ctx.now);
     if is_time {
         send(ctx, &mut draft)?;
@@ -62,5 +64,5 @@ fn next_at(ctx: &Ctx<'_, '_>, order: &Order, due_at: Option<Timestamp>) -> Resul
     let days = method.and_then(|method| method.remind_after_days).unwrap_or(0);
     let from = due_at.max(attempt.receivable.reminded_at.unwrap_or_default());
     let is_on = days > 0 && attempt.receivable.reminders < MAX_AUTOMATIC;
-    Ok(is_on.then(|| from.plus_millis(u64::from(days) * DAY_MILLIS)))
+    Ok(if is_on { Some(Calendar::of(ctx)?.after(from, days)) } else { None })
 }

@@ -7,6 +7,7 @@
 //! | expired, or canceled while no payment was in flight | it is reopened if the total is there and its stock can be claimed; else the money is refunded |
 //! | paid already | the excess over the total is refunded; another attempt is dropped, or canceled if it was sent |
 
+use crate::calendar::Calendar;
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -25,8 +26,6 @@ use crate::rejection::{Halt, Rejection};
 use crate::replay::refunds as old;
 use crate::settings::Settings;
 use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE};
-
-const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Updates the order after a change of the attempt at `position`, which captured `gained` more minor units.
 pub(crate) fn settle(
@@ -281,9 +280,10 @@ pub(crate) fn open(
     if choice.is_hosted() && ctx.active_version >= HOSTED_PAGE_SINCE {
         attempt.hosted = Some(payment::Hosted::default());
     }
-    if choice.provider == Provider::Manual {
-        attempt.act_until =
-            settings.manual_payment_days.map(|days| ctx.now.plus_millis(u64::from(days) * DAY_MILLIS));
+    if choice.provider == Provider::Manual
+        && let Some(days) = settings.manual_payment_days
+    {
+        attempt.act_until = Some(Calendar::of(ctx)?.deadline(ctx.now, days));
     }
     order.attempts.push(attempt);
     Ok(order.attempts.len() - 1)

@@ -322,7 +322,7 @@ async fn a_free_order_mentions_no_payment() {
 async fn the_deadline_for_paying_is_named_before_and_after_it() {
     let shop = Shop::with(&[(1000, 1)]).await;
     shop.change("PATCH /admin/v1/settings", json!({"manual_payment_days": 1})).await;
-    shop.harness.core.behind_ms.store(25 * 60 * 60 * 1_000, Ordering::Relaxed);
+    shop.harness.core.behind_ms.store(48 * 60 * 60 * 1_000, Ordering::Relaxed);
     let path = shop.placed(json!({})).await;
     shop.harness.core.behind_ms.store(0, Ordering::Relaxed);
     let order = shop.get(&path).await;

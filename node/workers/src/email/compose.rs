@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 use shop::Money;
 use shop::broker::queries;
+use shop::calendar::Calendar;
 use shop::command::Trace;
 use shop::email::{EmailSettings, Kind, Notification};
 use shop::event::{Batch, Event};
@@ -206,7 +207,9 @@ pub fn draft(
         Kind::PartlyCanceled => Some(facts.partly_canceled()?),
         Kind::Edited(ordinal) => facts.edited(ordinal)?,
         Kind::Adjusted => facts.adjusted()?,
-        Kind::PaymentReminder if order.awaits_prepayment() || order.payment_due_at().is_some() => {
+        Kind::PaymentReminder
+            if order.awaits_prepayment() || order.payment_due_at(&Calendar::read(view)?).is_some() =>
+        {
             Some(facts.reminder()?)
         }
         Kind::PaymentUnderWay if !has_ended => Some(facts.payment_pending()?),

@@ -219,7 +219,8 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
     harness.run(order::FulfilOrder::new(shipped, Vec::new())).await;
     let work = harness.context().read_blocking(|view| shop::payment::queries::work(view, None, 1));
     assert!(work.unwrap().items.is_empty(), "scans and sweeps read no order that waits for a manual payment");
-    let deadline = harness.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
+    let last_day = harness.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000).to_string();
+    let deadline: shop::Timestamp = format!("{}T23:59:59.999Z", &last_day[..10]).parse().unwrap();
     let due = |now| {
         let view = harness.replica().store.view().in_scope(STORE);
         let scanned = due_orders::scan(&view, now, None, ORDERS_PER_PASS).unwrap();
@@ -234,7 +235,7 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
         harness.context().read_blocking(|view| due_orders::among(view, &[unpaid], deadline, &[], true));
     assert!(in_doubt.unwrap().is_empty());
 
-    harness.away(2 * 24 * 3_600_000).await;
+    harness.away(3 * 24 * 3_600_000).await;
     let (stop, worker) = harness.work();
     until("the unpaid order stays", || harness.order(unpaid).status == Status::Canceled).await;
     stop.cancel();

@@ -4,6 +4,7 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::Code;
 use shop::bill::Bill;
+use shop::calendar::Calendar;
 use shop::email::Notifications;
 use shop::ids::OrderId;
 use shop::ledger;
@@ -105,7 +106,8 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
         let is_active = matches!(order.status, Status::PendingPayment | Status::Open) && !order.cancel_wanted;
         let can_cancel = is_active && (!order.is_partly_delivered() || (order.has_refunded_goods_left() && order.refundable() == 0));
         let cancel_payout = can_cancel.then(|| cancel_payout(view, id, &order)).transpose()?;
-        let late = overdue(view, id, &order, now)?.map(|late| OverdueView::of(id, &order, late));
+        let calendar = Calendar::read(view)?;
+        let late = overdue(view, &calendar, id, &order, now)?.map(|late| OverdueView::of(id, &order, late));
         let neighbour = |number| by_number(view, number).map(|found| found.map(|(id, _)| id));
         let shown = OrderView::for_staff(id, &order);
         let warnings = shown.address_warnings.iter().map(|it| with_keyed(it, "detail", &it.detail));
@@ -121,7 +123,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "downloads": downloads_of(&app, view, id, &order, None)?,
             "sends_email": sends_email,
             "bill": bill,
-            "term": {"due_at": unpaid(view, id, &order)?.last().map(|oldest| oldest.due_at), "overdue": late},
+            "term": {"due_at": unpaid(view, &calendar, id, &order)?.last().map(|oldest| oldest.due_at), "overdue": late},
             "adjusted": Vec::from_iter(order.adjustments.iter().map(shop::order::Adjustment::off_total)),
             "refundable": order.refundable(),
             "capturable": capturable(&order),

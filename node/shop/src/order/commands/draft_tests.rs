@@ -91,7 +91,8 @@ fn a_draft_becomes_one_order_that_is_held_for_days() {
     let (id, order) = place(&mut desk, Settlement::Link { days: 7, send_email: true });
     let placed = desk.order(order);
     assert_eq!((placed.totals.subtotal, placed.totals.discount, placed.totals.shipping), (3_100, 310, 400));
-    assert_eq!(placed.link_ends_at(), Some(placed.created_at.plus_millis(7 * DAY_MILLIS)));
+    let last_day = placed.created_at.plus_millis(7 * DAY_MILLIS).to_string();
+    assert_eq!(placed.link_ends_at().unwrap().to_string(), format!("{}T23:59:59.999Z", &last_day[..10]));
     assert_eq!(desk.levels("TEA-1"), Levels::new(10, 2, 0));
 
     assert_eq!(desk.harness.refused(placing(id, Settlement::Paid)).code, Code::Conflict);

@@ -1,5 +1,6 @@
 use serde::{Deserialize, Serialize};
 
+use crate::calendar::Calendar;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -13,6 +14,9 @@ use crate::rejection::{Halt, Rejection};
 
 /// Expires an order that was not paid in time, and releases its stock. Rejected while a payment is in flight,
 /// which pins the hold. An order that was to be paid later is confirmed already, so it is canceled instead.
+///
+/// An order's page names only the last day of a deadline or a payment link. If the time that is stored for it is within that
+/// day, as after an upgrade or a change of zone, it moves to the day's end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpireOrder {
     pub fence: Fence,
@@ -28,7 +32,12 @@ impl Execute for ExpireOrder {
                 let detail = format!("order {} can be paid until {deadline}", self.order);
                 return Err(Rejection::new(Code::Conflict, detail).into());
             }
+            let last_moment = Calendar::of(ctx)?.last_moment(deadline);
             if let Some(attempt) = draft.order.attempts.iter_mut().find(|attempt| !attempt.state.is_final()) {
+                if ctx.now < last_moment {
+                    attempt.act_until = Some(last_moment);
+                    return Ok(order::Outcome::of(draft.save(ctx)?));
+                }
                 attempt.failure = Some(payment::DEADLINE_PASSED.to_owned());
             }
             draft.order.cancel_wanted = true;
@@ -49,6 +58,13 @@ impl Execute for ExpireOrder {
             let detail = format!("order {} is held until {expires_at}", self.order);
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
+        if draft.order.link_ends_at().is_some() {
+            let last_moment = Calendar::of(ctx)?.last_moment(expires_at);
+            if ctx.now < last_moment {
+                draft.order.hold = Hold::Active { expires_at: last_moment };
+                return Ok(order::Outcome::of(draft.save(ctx)?));
+            }
+        }
         payment::drop_unsent(ctx, &mut draft);
         lifecycle::expire(ctx, &mut draft)?;
         payment::gift_card::release(ctx, &mut draft)?;
@@ -61,9 +77,9 @@ mod tests {
     use super::ExpireOrder;
     use crate::codes::Code;
     use crate::order::testing::{Desk, fence, lines};
-    use crate::order::{Order, Orders, PlaceOrder, Status};
+    use crate::order::{Order, Orders, PlaceOrder, RequestPayment, Status};
     use crate::outcome::Outcome;
-    use crate::payment::{Step, next_step};
+    use crate::payment::{Choice, Provider, Step, next_step};
     use crate::time::Timestamp;
 
     #[test]
@@ -94,6 +110,33 @@ mod tests {
         desk.harness.pass_millis(86_400_000);
         desk.harness.ok(ExpireOrder { fence: fence(), order });
         assert_eq!((desk.order(order).status, desk.levels("TEA-1").held), (Status::PendingPayment, 2));
+    }
+
+    #[test]
+    fn an_order_from_before_the_upgrade_gets_all_of_the_day_that_its_page_names() {
+        const HOUR_MILLIS: u64 = 3_600_000;
+        let mut desk = Desk::new();
+        desk.harness.active_version = 11;
+        desk.settings(|settings| {
+            settings.manual_payments = true;
+            settings.manual_payment_days = Some(1);
+        });
+        desk.harness.pass_millis(8 * HOUR_MILLIS);
+        let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
+        let later = desk.place(PlaceOrder { payment, ..lines(&[("TEA-1", 1)]) });
+        let linked = desk.place(PlaceOrder { payment: None, ..lines(&[("TEA-1", 1)]) });
+        desk.harness.ok(RequestPayment { order: linked, days: 1, send_email: false });
+
+        desk.harness.active_version = crate::VERSIONS.most;
+        for (hours, expected) in
+            [(24, [Status::Open, Status::PendingPayment]), (16, [Status::Canceled, Status::Expired])]
+        {
+            desk.harness.pass_millis(hours * HOUR_MILLIS);
+            for order in [later, linked] {
+                desk.harness.ok(ExpireOrder { fence: fence(), order });
+            }
+            assert_eq!([later, linked].map(|order| desk.order(order).status), expected);
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 use serde::{Deserialize, Serialize};
 
+use crate::calendar::Calendar;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -31,7 +32,7 @@ impl Execute for RequestPayment {
             return Err(Rejection::at(Code::InvalidValue, "/days", detail).into());
         }
         let mut draft = Draft::load(ctx, self.order)?;
-        let until = draft.order.payable_until()?.max(ctx.now.plus_millis(u64::from(self.days) * DAY_MILLIS));
+        let until = draft.order.payable_until()?.max(Calendar::of(ctx)?.deadline(ctx.now, self.days.into()));
         draft.order.hold = Hold::Active { expires_at: until };
         if self.send_email {
             lifecycle::emit(ctx, &draft, order::Event::PaymentRequested);

@@ -1,5 +1,6 @@
 use serde::{Deserialize, Serialize};
 
+use crate::calendar::Calendar;
 use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
@@ -21,7 +22,8 @@ impl Execute for SendReminder {
         if draft.order.personal.is_none() {
             return Err(erased(&draft.order).into());
         }
-        let Some(overdue) = overdue(&*ctx.tx, self.order, &draft.order, ctx.now)? else {
+        let calendar = Calendar::of(ctx)?;
+        let Some(overdue) = overdue(&*ctx.tx, &calendar, self.order, &draft.order, ctx.now)? else {
             return Err(Rejection::new(Code::Conflict, detail!("the order has no overdue payment")).into());
         };
         if overdue.receivable.reminded_at.is_some_and(|at| ctx.now.since(at) < HOUR_MILLIS) {

@@ -2,6 +2,7 @@
 
 use super::next;
 use crate::actor::{Actor, Caller};
+use crate::calendar::Calendar;
 use crate::codes::Code;
 use crate::email::{self, Enqueue, Item, Kind, QueueReminders, recipient_key};
 use crate::event::{Describe, Event};
@@ -191,8 +192,9 @@ fn a_prepayment_ships_when_it_is_paid_or_gets_one_reminder_and_expires() {
         desk.harness.ok(QueueReminders { fence: mail_fence(), sends_mail: true });
         assert_eq!(emails(&desk), vec![(Kind::PaymentReminder, unpaid); reminders]);
     }
-    assert_eq!(next(&desk, unpaid), "wait");
     desk.harness.pass_millis(3 * DAY_MILLIS);
+    assert_eq!(next(&desk, unpaid), "wait", "the seventh day has only begun");
+    desk.harness.pass_millis(DAY_MILLIS);
     assert_eq!(next(&desk, unpaid), "expire");
     desk.harness.ok(ExpireOrder { fence: fence(), order: unpaid });
     assert_eq!((desk.order(unpaid).status, desk.levels("TEA-1").committed), (Status::Canceled, 0));
@@ -268,6 +270,10 @@ fn overdue(desk: &Desk) -> Vec<(i64, u64, u32)> {
     found.items.iter().map(|(_, _, it)| (it.amount, it.days, it.receivable.reminders)).collect()
 }
 
+fn latest_due_at(desk: &Desk, order: OrderId) -> Option<crate::Timestamp> {
+    desk.order(order).payment_due_at(&Calendar::read(&desk.harness.view()).unwrap())
+}
+
 #[test]
 fn each_invoice_has_its_own_days_to_pay() {
     let mut desk = desk();
@@ -277,14 +283,14 @@ fn each_invoice_has_its_own_days_to_pay() {
         changed.offline_methods[1].max_total = None;
     });
     let order = desk.place(tea(2, "invoice"));
-    assert_eq!(desk.order(order).payment_due_at(), None);
+    assert_eq!(latest_due_at(&desk, order), None);
     desk.harness.ok(FulfilOrder { lines: vec![(0, 1)], ..ship(order) });
     desk.harness.pass_millis(20 * DAY_MILLIS);
     desk.harness.ok(IssueInvoice { order, replace: false });
     desk.harness.pass_millis(12 * DAY_MILLIS);
     desk.harness.ok(receive(order, 500));
     let due_at = desk.documents(order)[1].issued_at.plus_millis(30 * DAY_MILLIS);
-    assert_eq!((desk.order(order).payment_due_at(), overdue(&desk)), (Some(due_at), vec![(499, 2, 0)]));
+    assert_eq!((latest_due_at(&desk, order), overdue(&desk)), (Some(due_at), vec![(499, 2, 0)]));
 }
 
 #[test]
@@ -294,7 +300,7 @@ fn a_replacement_keeps_the_due_date() {
     desk.settings(|changed| *changed = settings());
     let order = desk.place(tea(1, "invoice"));
     desk.harness.ok(ship(order));
-    let due = |desk: &Desk| (desk.order(order).payment_due_at(), desk.documents(order).pop().unwrap().due_on);
+    let due = |desk: &Desk| (latest_due_at(desk, order), desk.documents(order).pop().unwrap().due_on);
     let before = due(&desk);
     for _ in 0..2 {
         desk.harness.pass_millis(16 * DAY_MILLIS);

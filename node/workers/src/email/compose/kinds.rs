@@ -1,6 +1,7 @@
 //! What each kind of email says.
 
 use shop::bill::Balance;
+use shop::calendar::Calendar;
 use shop::event::Event;
 use shop::ids::RefundId;
 use shop::ledger::Reason;
@@ -56,7 +57,8 @@ impl Facts<'_> {
         let name = if received > 0 { "reminder_part" } else { "reminder" };
         let lead = self.say(name, &[("amount", &self.money(received))]);
         let mut page = self.begin("reminder", self.order.due(), lead);
-        for part in payment::receivable::unpaid(self.view, self.id, self.order)?.iter().rev() {
+        let calendar = Calendar::read(self.view)?;
+        for part in payment::receivable::unpaid(self.view, &calendar, self.id, self.order)?.iter().rev() {
             let due_at = local_time(part.due_at, self.settings.time_zone.as_deref());
             let day = self.frame.texts.date(&due_at);
             page.paragraphs.push(match &part.invoice_number {
