@@ -1,9 +1,8 @@
 //! `shopctl audit`: what staff and API clients have changed.
 
 use serde_json::Value;
-use shop::time::Timestamp;
 use shopnode_api_types::audit::AuditChangeView;
-use shopnode_api_types::pricing::read_time;
+use shopnode_api_types::pricing::{Bound, date_or_time};
 use shopnode_operations as op;
 
 use crate::paging::PAGING;
@@ -48,10 +47,10 @@ const FILTERS: Arguments = arguments! {
     --object "ID|PATH": Option<String> => "object",
     /// Only this command, such as `catalog.update_product`
     --command "NAME": Option<String> => "command",
-    /// Only changes at or after this time, e.g. 2026-12-01 (00:00 UTC) or 2026-12-01T09:00:00+01:00
-    --since "TIME": Option<Timestamp> = read_time => "created_at[gte]",
-    /// Only changes before this time
-    --until "TIME": Option<Timestamp> = read_time => "created_at[lt]",
+    /// Only changes from this day or time on, e.g. 2026-12-01 or 2026-12-01T09:00:00+01:00
+    --since "TIME": Option<String> [Day(Bound::Start)] = date_or_time => "created_at[gte]",
+    /// Only changes up to and including this day, or before this time
+    --until "TIME": Option<String> [Day(Bound::End)] = date_or_time => "created_at[lt]",
     ..PAGING,
 };
 

@@ -3,11 +3,10 @@
 use serde_json::{Value, json};
 use shop::ids::{ApiKeyId, ClientId};
 use shop::oauth::Audience;
-use shop::time::Timestamp;
 use shop::user::Scopes;
 use shopnode_api_types::Reference;
 use shopnode_api_types::oauth::AppSettings;
-use shopnode_api_types::pricing::read_time;
+use shopnode_api_types::pricing::{Bound, date_or_time};
 use shopnode_api_types::user::ClientCreated;
 use shopnode_operations::{self as op, Operation};
 
@@ -65,8 +64,8 @@ pub const NOUN: Verb = noun! {
         /// Display name of the key
         name: String => "name",
         ..SCOPES,
-        /// Expiry time, e.g. 2027-01-31 (00:00 UTC) or 2027-01-31T09:00:00+01:00 (default: never)
-        --expires_at "TIME": Option<Timestamp> = read_time => "expires_at",
+        /// Last day or expiry time, e.g. 2027-01-31 or 2027-01-31T09:00:00+01:00 (default: never)
+        --expires_at "TIME": Option<String> [Day(Bound::End)] = date_or_time => "expires_at",
     ) => change(op::CreateApiKey).says("created key {id}").shows(&[KEY_CREATED]) via grant();
     /// Revoke an API key
     "revoke-key"(

@@ -3,10 +3,9 @@
 use serde_json::json;
 use shop::ids::{CustomerId, GiftCardId};
 use shop::money::Money;
-use shop::time::Timestamp;
 use shopnode_api_types::merge_patch;
 use shopnode_api_types::payment::gift_card::{GiftCardView, GiftDetailsInput};
-use shopnode_api_types::pricing::read_time;
+use shopnode_api_types::pricing::{Bound, date_or_time};
 use shopnode_operations::{self as op, Operation};
 
 use super::payment::amount;
@@ -28,8 +27,8 @@ pub const NOUN: Verb = noun! {
     "issue"(
         /// Value with currency, e.g. 50EUR
         amount "MONEY": Money = amount::parse => "amount",
-        /// Expiry time, e.g. 2030-01-01 (00:00 UTC) or 2030-01-01T09:00:00+01:00 (default: never)
-        --expires "TIME": Option<Timestamp> = read_time => "expires_at",
+        /// Last day or expiry time, e.g. 2030-12-31 or 2030-12-31T09:00:00+01:00 (default: never)
+        --expires "TIME": Option<String> [Day(Bound::End)] = date_or_time => "expires_at",
         /// Customer that the card is for, e.g. cus_…
         --customer "ID": Option<CustomerId> => "customer_id",
         /// Note that only staff can read
@@ -61,8 +60,8 @@ pub const NOUN: Verb = noun! {
     /// Give a lost, disabled or expired gift card a new code, shown only once. The balance is unchanged
     "renew"(
         ..CARD,
-        /// New expiry time, e.g. 2030-01-01 (00:00 UTC)
-        --expires "TIME": Option<Timestamp> = read_time => "expires_at",
+        /// New last day or expiry time, e.g. 2030-12-31
+        --expires "TIME": Option<String> [Day(Bound::End)] = date_or_time => "expires_at",
         ..EMAIL,
     ) => change(op::RenewGiftCard).says("renewed; the old code is no longer valid").shows(&[ONE]);
     /// Email a gift card that an order bought again. It gets a new code, and the old one stops working

@@ -4,6 +4,7 @@ use clap::builder::{BoolishValueParser, PossibleValuesParser, TypedValueParser, 
 use clap::{Arg, ArgAction, ArgGroup, ArgMatches, Command};
 use serde::Serialize;
 use serde_json::Value;
+use shopnode_api_types::pricing::Bound;
 
 use super::Help;
 use crate::failure::Failure;
@@ -78,6 +79,8 @@ pub enum Setting {
     Reads(Content),
     /// Names an image. It is uploaded, and its URL is sent.
     Image,
+    /// A date is sent as the start or the end of that day in the shop's time zone.
+    Day(Bound),
 }
 
 #[derive(Clone, Copy)]
@@ -176,7 +179,7 @@ impl Setting {
             Self::Excludes(others) => arg.conflicts_with_all(others),
             Self::Group(name) | Self::RequiredGroup(name) => arg.group(name),
             Self::Other(change) => change(arg),
-            Self::Sends(_) | Self::Reads(_) | Self::Image => arg,
+            Self::Sends(_) | Self::Reads(_) | Self::Image | Self::Day(_) => arg,
         }
     }
 }

@@ -3,6 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
+use shop::calendar::Date;
+use shopnode_api_types::pricing::Bound;
+use shopnode_operations::{self as op, Operation};
 
 use super::Request;
 use super::argument::{self, Argument, Arity, Content, Sent, Setting};
@@ -23,7 +26,12 @@ impl Request<'_> {
         });
         for argument in arguments {
             let Some(sent) = argument.sent else { continue };
-            let values = self.values(argument, sent)?;
+            let mut values = self.values(argument, sent)?;
+            if let Some(bound) = argument.bound()
+                && let Some(date) = values.first().and_then(|value| text(value).parse::<Date>().ok())
+            {
+                values = vec![self.bound_of(date, bound).await?];
+            }
             match sent.field {
                 _ if values.is_empty() => {}
                 None => self.ids.extend(values.iter().map(text)),
@@ -101,6 +109,22 @@ impl Request<'_> {
         Ok(())
     }
 
+    async fn bound_of(&self, date: Date, bound: Bound) -> Result<Value, Failure> {
+        let client = &self.context.client;
+        // The client notes the zone of each response.
+        match client.get(&op::GetTimeZone.at([]), &()).await {
+            Ok(_) => {}
+            // The shop is older, or the credential is a partner's.
+            Err(Failure::Refused(refusal)) if matches!(refusal.status, 403 | 404) => {
+                self.context
+                    .output
+                    .say(&format!("warning: the shop does not name its time zone, so {date} is read in UTC"));
+            }
+            Err(failure) => return Err(failure),
+        }
+        Ok(json!(client.zone().bound_of(date, bound)))
+    }
+
     async fn uploaded(&self, argument: &Argument, value: Value) -> Result<Value, Failure> {
         if !argument.is_image() {
             return Ok(value);
@@ -120,6 +144,13 @@ impl Argument {
     pub(super) fn sends(&self) -> Option<&'static str> {
         self.settings.iter().find_map(|setting| match setting {
             Setting::Sends(value) => Some(*value),
+            _ => None,
+        })
+    }
+
+    fn bound(&self) -> Option<Bound> {
+        self.settings.iter().find_map(|setting| match setting {
+            Setting::Day(bound) => Some(*bound),
             _ => None,
         })
     }

@@ -176,7 +176,6 @@ fn numbers_names_and_dates_reach_the_shop() {
         ("client revoke erp", "/admin/v1/clients/erp"),
         ("node drain berlin", "/admin/v1/cluster/nodes/berlin/drain"),
         ("stock movements TEA --location Main", "location_id=Main"),
-        ("order list --from 2027-01-31", "2027-01-31T00%3A00%3A00.000Z"),
         ("order list -q ada", "q=ada"),
         ("order list --payment-status paid,authorized", "payment_status=paid%2Cauthorized"),
         ("order list --min-total 12.50EUR", "total%5Bgte%5D=1250"),
@@ -191,6 +190,25 @@ fn numbers_names_and_dates_reach_the_shop() {
         let ran = run(&shop, &Vec::from_iter(arguments.split(' ')));
         assert_eq!(ran.code, 1, "{arguments}: {ran:?}");
         assert!(shop.received()[0].target.contains(expect), "{arguments}: {}", shop.received()[0].target);
+    }
+}
+
+#[test]
+fn a_date_is_a_whole_day_in_the_shops_zone() {
+    let zone = || {
+        let headers = vec![("shopnode-time-zone", "Asia/Tokyo".to_owned())];
+        Canned::Answer { status: 200, headers, body: "{}".to_owned() }
+    };
+    for (first, arguments, expect) in [
+        (zone(), "order list --from 2027-01-31", "2027-01-30T15%3A00%3A00.000Z"),
+        (zone(), "order list --until 2027-01-31", "2027-01-31T15%3A00%3A00.000Z"),
+        (zone(), "gift-card issue 5EUR --expires 2027-12-31", "2027-12-31T15:00:00.000Z"),
+        (problem(404, "not_found"), "order list --from 2027-01-31", "2027-01-31T00%3A00%3A00.000Z"),
+    ] {
+        let shop = FakeShop::start(vec![first, problem(404, "not_found")]);
+        let ran = run(&shop, &Vec::from_iter(arguments.split(' ')));
+        let sent = shop.received().pop().unwrap();
+        assert!(sent.target.contains(expect) || sent.body.contains(expect), "{arguments}: {sent:?} {ran:?}");
     }
 }
 

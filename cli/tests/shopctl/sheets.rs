@@ -217,7 +217,7 @@ fn a_workbook_is_read() {
 fn a_rule_that_can_never_apply_is_a_warning() {
     let file = "name,kind,percent,skus,categories,tags,until\n\
         a,product_percentage,5,TEA-1,tea,green,\nb,product_percentage,5,TEA-1 | TEE-2,,,\n\
-        c,product_percentage,5,,coffee,Green,\nd,product_percentage,5,,,,2001-01-01\n";
+        c,product_percentage,5,,coffee,Green,\nd,product_percentage,5,,,,2001-01-01 12:00\n";
     let (ran, sent) = import("promotion", &[vip(), catalog()], file);
     assert_eq!((ran.code, sent.len(), ran.stderr.matches("warning").count()), (0, 4, 4), "{ran:?}");
     for words in ["row 3", "TEE-2", "coffee", "Green", "2001-01-01"] {

@@ -6,9 +6,8 @@ mod view;
 
 use serde_json::{Value, json};
 use shop::ids::{ClientId, CustomerId};
-use shop::time::Timestamp;
 use shopnode_api_types::Reference;
-use shopnode_api_types::pricing::read_time;
+use shopnode_api_types::pricing::{Bound, date_or_time};
 use shopnode_api_types::user::{CustomerSort, Erasure};
 use shopnode_operations::{self as op, Operation};
 
@@ -106,14 +105,14 @@ pub const CUSTOMER_FILTERS: Arguments = arguments! {
     --client "ID": Option<ClientId> => "client_id",
     /// Only customers whose default address is in this country, e.g. DE
     --country "CODE": Option<String> => "country",
-    /// Only customers created at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
-    --from "TIME": Option<Timestamp> = read_time => "created_at[gte]",
-    /// Only customers created before this time
-    --until "TIME": Option<Timestamp> = read_time => "created_at[lt]",
-    /// Only customers last changed at or after this time
-    --updated_from "TIME": Option<Timestamp> = read_time => "updated_at[gte]",
-    /// Only customers last changed before this time
-    --updated_until "TIME": Option<Timestamp> = read_time => "updated_at[lt]",
+    /// Only customers created from this day or time on, e.g. 2026-01-31 or 2026-01-31T09:00:00+01:00
+    --from "TIME": Option<String> [Day(Bound::Start)] = date_or_time => "created_at[gte]",
+    /// Only customers created up to and including this day, or before this time
+    --until "TIME": Option<String> [Day(Bound::End)] = date_or_time => "created_at[lt]",
+    /// Only customers last changed from this day or time on
+    --updated_from "TIME": Option<String> [Day(Bound::Start)] = date_or_time => "updated_at[gte]",
+    /// Only customers last changed up to and including this day, or before this time
+    --updated_until "TIME": Option<String> [Day(Bound::End)] = date_or_time => "updated_at[lt]",
     /// Sort by created_at or updated_at. A leading minus sorts in descending order (default: -created_at)
     --sort "FIELD": Option<CustomerSort> [Hyphen] = word => "sort",
 };

@@ -3,9 +3,8 @@
 use shop::ids::CustomerId;
 use shop::money::{Currency, Money};
 use shop::order::{FulfilmentStatus, PaymentStatus, Status};
-use shop::time::Timestamp;
 use shopnode_api_types::order::{OrderSort, OrdersView};
-use shopnode_api_types::pricing::read_time;
+use shopnode_api_types::pricing::{Bound, date_or_time};
 
 use crate::failure::Failure;
 use crate::subcommands::input::word;
@@ -41,14 +40,14 @@ pub const ORDER_FILTERS: Arguments = arguments! {
     --country "CODE": Option<String> => "country",
     /// Only orders of the customer with this id. To find orders by email address, use --search
     --customer "ID": Option<CustomerId> => "customer_id",
-    /// Only orders placed at or after this time, e.g. 2026-01-31 (00:00 UTC) or 2026-01-31T09:00:00+01:00
-    --from "TIME": Option<Timestamp> = read_time => "created_at[gte]",
-    /// Only orders placed before this time
-    --until "TIME": Option<Timestamp> = read_time => "created_at[lt]",
-    /// Only orders last changed at or after this time
-    --updated_from "TIME": Option<Timestamp> = read_time => "updated_at[gte]",
-    /// Only orders last changed before this time
-    --updated_until "TIME": Option<Timestamp> = read_time => "updated_at[lt]",
+    /// Only orders placed from this day or time on, e.g. 2026-01-31 or 2026-01-31T09:00:00+01:00
+    --from "TIME": Option<String> [Day(Bound::Start)] = date_or_time => "created_at[gte]",
+    /// Only orders placed up to and including this day, or before this time
+    --until "TIME": Option<String> [Day(Bound::End)] = date_or_time => "created_at[lt]",
+    /// Only orders last changed from this day or time on
+    --updated_from "TIME": Option<String> [Day(Bound::Start)] = date_or_time => "updated_at[gte]",
+    /// Only orders last changed up to and including this day, or before this time
+    --updated_until "TIME": Option<String> [Day(Bound::End)] = date_or_time => "updated_at[lt]",
     /// Sort by created_at, updated_at, number or total. A leading minus sorts in descending order (default: -created_at)
     --sort "FIELD": Option<OrderSort> [Hyphen] = word => "sort",
 };

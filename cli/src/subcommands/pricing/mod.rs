@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use shop::Timestamp;
 use shopnode_api_types::Page;
+use shopnode_api_types::pricing::Bound;
 use shopnode_operations::Target;
 
 use crate::context::Context;
@@ -28,12 +29,14 @@ use crate::output;
 const MAX_PAGES: usize = 100_000;
 
 /// Reads the value of a flag in the shop's time zone, which is not known yet when the command line is parsed.
+/// A date is the start of its day, except in `--until`.
 pub(super) fn time(
     context: &Context,
     flag: &str,
     text: Option<String>,
 ) -> Result<Option<Timestamp>, Failure> {
-    let read = text.map(|text| context.client.zone().read(&text)).transpose();
+    let bound = if flag == "--until" { Bound::End } else { Bound::Start };
+    let read = text.map(|text| context.client.zone().read(&text, bound)).transpose();
     read.map_err(|cause| Failure::Usage(format!("invalid value for {flag}: {cause}")))
 }
 

@@ -18,7 +18,7 @@ arguments! {
         ..draft: Sheet,
         /// Only orders placed at or after this date or time
         --from "TIME": Option<String>,
-        /// Only orders placed before this date or time
+        /// Only orders placed up to and including this day, or before this time
         --until "TIME": Option<String>,
         /// Use the rates and promotions in effect at this time (default: now)
         --at "TIME": Option<String>,

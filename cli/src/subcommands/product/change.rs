@@ -4,8 +4,9 @@ use serde_json::json;
 use shop::catalog::{Sku, Slug, Status};
 use shop::ids::ProductId;
 use shop::pricing::Percent;
-use shop::{Currency, Money, Timestamp};
+use shop::{Currency, Money};
 use shopnode_api_types::catalog::{PriceChange, ProductChanged, VariantChanges};
+use shopnode_api_types::pricing::{Bound, date_or_time};
 use shopnode_api_types::{Page, Reference};
 use shopnode_operations as op;
 
@@ -33,10 +34,10 @@ pub const CHANGE: Verb = verb! {
         --ending "DIGITS": Option<u8> [Requires("percent_off")] => "sale.ending",
         /// Price of every variant during the sale, e.g. 9.99EUR
         --sale_price "AMOUNT": Option<Money> [Requires("sale")] = amount::parse => "sale.price",
-        /// Start of the sale, e.g. 2027-01-01T00:00:00+01:00 (default: now)
-        --from "TIME": Option<Timestamp> [Requires("sale")] => "sale.from",
-        /// End of the sale (default: none)
-        --until "TIME": Option<Timestamp> [Requires("sale")] => "sale.until",
+        /// Start of the sale, e.g. 2027-01-01 or 2027-01-01T09:00:00+01:00 (default: now)
+        --from "TIME": Option<String> [Requires("sale"), Day(Bound::Start)] = date_or_time => "sale.from",
+        /// Last day or end of the sale (default: none)
+        --until "TIME": Option<String> [Requires("sale"), Day(Bound::End)] = date_or_time => "sale.until",
         /// Remove the sale with this name
         --end_sale "SLUG": Option<Slug> => "end_sale",
     ) => change(op::ChangeProducts).says_with(typed!(changed)).shows(&[RESULTS.of("data")]) via change()

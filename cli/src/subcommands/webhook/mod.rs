@@ -5,10 +5,9 @@ pub(super) mod listen;
 use std::path::PathBuf;
 
 use serde_json::json;
-use shop::Timestamp;
 use shop::ids::{EventId, WebhookId};
 use shop::webhook::short_type;
-use shopnode_api_types::pricing::read_time;
+use shopnode_api_types::pricing::{Bound, date_or_time};
 use shopnode_api_types::webhook::EVENT_TYPES;
 use shopnode_operations as op;
 
@@ -74,7 +73,7 @@ pub const NOUN: Verb = noun! {
     "replay"(
         id: WebhookId => path,
         /// Time of the first event, e.g. 2027-01-31T09:00:00Z
-        --since "TIME": Timestamp = read_time => "since",
+        --since "TIME": String [Day(Bound::Start)] = date_or_time => "since",
     ) => change(op::ReplayWebhook).says("queued the events since {$since}");
     /// Replace the signing secret, and print the new one
     "rotate"(

@@ -249,6 +249,14 @@ fn zones() -> TimeZoneDatabase {
     TimeZoneDatabase::bundled()
 }
 
+/// The shop's time zone.
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
+pub struct TimeZoneView {
+    /// An IANA name. Null means UTC.
+    #[schema(example = "Europe/Berlin")]
+    pub time_zone: Option<String>,
+}
+
 /// Returns the time zone that the setting `time_zone` names.
 pub fn time_zone(name: Option<&str>) -> TimeZone {
     name.and_then(|name| zones().get(name).ok()).unwrap_or(TimeZone::UTC)

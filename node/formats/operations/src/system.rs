@@ -6,7 +6,7 @@ use shop::user::Scope::{CatalogRead, SettingsWrite};
 use shopnode_api_types::ErrorPage;
 use shopnode_api_types::job::{JobView, JobsQuery};
 use shopnode_api_types::probe::ProbeView;
-use shopnode_api_types::settings::{SettingsInput, SettingsView};
+use shopnode_api_types::settings::{SettingsInput, SettingsView, TimeZoneView};
 use shopnode_api_types::setup::SetupView;
 
 use crate::Policy;
@@ -65,6 +65,12 @@ operations! {
     /// Updates the settings with a JSON merge patch (RFC 7396).
     PatchSettings: PATCH "/admin/v1/settings", Policy::only(SettingsWrite).conditional(),
         (Patch<SettingsInput> = "The fields to update") -> 200 "The updated settings": SettingsView;
+
+    /// Returns the time zone in which the shop's days begin and end.
+    ///
+    /// Unlike the settings, it needs no scope.
+    GetTimeZone: GET "/admin/v1/time-zone", Policy::any_staff(),
+        () -> 200 "The time zone": TimeZoneView;
 
     /// Checks what the shop still lacks for selling.
     ///

@@ -8,7 +8,7 @@ use super::{Shop, eur};
 async fn times_without_an_offset_need_the_shops_zone() {
     let shop = Shop::with(&[(1000, 1)]).await;
     let put = "PUT /admin/v1/promotions/summer";
-    let summer = |from| json!({"name": "summer", "title": "2099-07-01", "kind": "free_shipping", "from": from, "until": "2099-08-01T00:00:00Z"});
+    let summer = |from| json!({"name": "summer", "title": "2099-07-01", "kind": "free_shipping", "from": from, "until": "2099-07-31"});
     let refused = shop.send(put, summer("2099-07-01")).await.expect(422);
     assert_eq!(refused["errors"][0]["pointer"], "/from");
 
@@ -18,7 +18,7 @@ async fn times_without_an_offset_need_the_shops_zone() {
     let stored = shop.get("/admin/v1/promotions/summer").await["promotion"].take();
     assert_eq!(
         [&stored["title"], &stored["from"], &stored["until"]],
-        ["2099-07-01", "2099-06-30T15:00:00.000Z", "2099-08-01T00:00:00.000Z"]
+        ["2099-07-01", "2099-06-30T15:00:00.000Z", "2099-07-31T15:00:00.000Z"]
     );
     let rule = json!({"list": "sale", "price": eur(900), "until": "2099-07-01T09:30"});
     shop.change("PUT /admin/v1/prices", json!({"variants": [{"sku": "S0", "rules": [rule]}]})).await;
@@ -27,7 +27,7 @@ async fn times_without_an_offset_need_the_shops_zone() {
         "2099-07-01T00:30:00.000Z"
     );
 
-    for path in ["promotions", "promotions/summer", "prices", "tax", "shipping"] {
+    for path in ["promotions", "promotions/summer", "prices", "tax", "shipping", "time-zone"] {
         let answer = shop.harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await;
         assert_eq!(answer.header("shopnode-time-zone"), "Asia/Tokyo", "{path}");
     }

@@ -10,6 +10,7 @@ use shop::{Currency, Money, detail, input};
 use utoipa::ToSchema;
 
 use crate::Checks;
+use crate::pricing::{Bound, ShopZone};
 
 pub(super) const MAX_NOTE_BYTES: usize = 2_000;
 
@@ -137,9 +138,7 @@ impl MarkPaidInput {
 
 /// Returns the last millisecond of a day, so that a payment comes after an order of the same day.
 fn end_of(day: &str, zone: &TimeZone) -> Option<Timestamp> {
-    let next =
-        day.parse::<jiff::civil::Date>().ok()?.tomorrow().ok()?.to_zoned_datetime(zone.clone()).ok()?;
-    u64::try_from(next.timestamp().as_millisecond() - 1).ok().map(Timestamp::from_millis)
+    Some(ShopZone::from(zone.clone()).bound_of(day.parse().ok()?, Bound::End).minus_millis(1))
 }
 
 #[cfg(test)]

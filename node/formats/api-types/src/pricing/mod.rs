@@ -18,7 +18,7 @@ pub use promotion::*;
 pub use quote::*;
 pub use simulation::*;
 pub use tables::*;
-pub use zone::{ShopZone, TIME_ZONE, read_time};
+pub use zone::{Bound, ShopZone, TIME_ZONE, date_or_time};
 
 /// The header field with the time after which the promotions, the tax or the shipping have not changed. It comes with these rules,
 /// because not everyone who may change them may read the audit trail.

@@ -1,7 +1,8 @@
-//! The times of price rules, promotions and tax rates, as a merchant reads and writes them.
+//! Days and times in the shop's zone, as a merchant reads and writes them.
 
 use jiff::tz::{Offset, TimeZone};
 use serde_json::Value;
+use shop::calendar::{Date, UtcOffsets};
 use shop::input;
 use shop::time::Timestamp;
 
@@ -11,21 +12,32 @@ use crate::settings::time_zone;
 /// read the settings.
 pub const TIME_ZONE: &str = "shopnode-time-zone";
 
-/// Reads a time, or a date for its beginning in UTC.
-pub fn read_time(text: &str) -> Result<Timestamp, String> {
-    let read = text.replace(' ', "T").parse().or_else(|_| format!("{text}T00:00:00Z").parse());
-    read.map_err(|_| {
-        input::refused(
-            text,
-            "expected a date or a time with its zone, like 2027-01-31 or 2027-01-31T09:00:00+01:00",
-        )
-        .into()
-    })
+/// What a date stands for where a time is expected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bound {
+    Start,
+    /// The start of the next day, because a period does not include its end.
+    End,
+}
+
+/// Reads a date, which [`ShopZone::read`] can resolve once the zone is known, or a time with its offset.
+pub fn date_or_time(text: &str) -> Result<String, String> {
+    if text.parse::<Date>().is_ok() {
+        return Ok(text.to_owned());
+    }
+    let expected = "expected a date or a time with its zone, like 2027-01-31 or 2027-01-31T09:00:00+01:00";
+    text.parse::<Timestamp>().map(|time| time.to_string()).map_err(|_| input::refused(text, expected).into())
 }
 
 /// The shop's time zone. The default is that of a shop without the setting: UTC.
 #[derive(Debug, Clone, Default)]
 pub struct ShopZone(Option<TimeZone>);
+
+impl From<TimeZone> for ShopZone {
+    fn from(zone: TimeZone) -> Self {
+        Self(Some(zone))
+    }
+}
 
 impl ShopZone {
     /// Returns the zone with this IANA name, or `None` if this program does not know it.
@@ -40,22 +52,36 @@ impl ShopZone {
         self.0.as_ref()?.iana_name()
     }
 
-    /// Reads an RFC 3339 time, a date for its beginning, or, if the shop has set a zone, a time without an offset.
-    pub fn read(&self, text: &str) -> Result<Timestamp, String> {
+    /// Returns the first moment of a day, or the first one after it.
+    pub fn bound_of(&self, date: Date, bound: Bound) -> Timestamp {
+        let begins = if bound == Bound::End { date.plus_days(1) } else { date };
+        self.when_clocks_show(UtcOffsets::default().start_of(begins))
+    }
+
+    /// Returns the day of a time.
+    pub fn date(&self, time: Timestamp) -> Date {
+        let offset = self.0.as_ref().zip(instant(time)).map(|(zone, at)| zone.to_offset(at).seconds());
+        UtcOffsets(vec![(time, offset.unwrap_or(0))]).date(time)
+    }
+
+    /// Reads an RFC 3339 time, a date, or, if the shop has set a zone, a time without an offset.
+    pub fn read(&self, text: &str, bound: Bound) -> Result<Timestamp, String> {
         if self.0.is_none() {
-            return read_time(text);
+            date_or_time(text)?;
         }
         let expected =
             "expected a date or a time, like 2027-01-31, 2027-01-31T09:00 or 2027-01-31T09:00:00+01:00";
         text.parse()
             .ok()
-            .or_else(|| self.without_offset(text))
+            .or_else(|| self.without_offset(text, bound))
             .ok_or_else(|| input::refused(text, expected).into())
     }
 
-    fn without_offset(&self, text: &str) -> Option<Timestamp> {
-        let clock =
-            ["Z", ":00Z", "T00:00:00Z"].iter().find_map(|rest| format!("{text}{rest}").parse().ok())?;
+    fn without_offset(&self, text: &str, bound: Bound) -> Option<Timestamp> {
+        if let Ok(date) = text.parse() {
+            return Some(self.bound_of(date, bound));
+        }
+        let clock = ["Z", ":00Z"].iter().find_map(|rest| format!("{text}{rest}").parse().ok())?;
         Some(self.when_clocks_show(clock))
     }
 
@@ -93,7 +119,8 @@ impl ShopZone {
             Value::Object(members) => {
                 for (name, value) in members {
                     let text = value.as_str().filter(|_| matches!(name.as_str(), "from" | "until"));
-                    match text.and_then(|text| self.without_offset(text)) {
+                    let bound = if name == "until" { Bound::End } else { Bound::Start };
+                    match text.and_then(|text| self.without_offset(text, bound)) {
                         Some(time) => *value = time.to_string().into(),
                         None => self.complete(value),
                     }
@@ -111,7 +138,7 @@ fn instant(time: Timestamp) -> Option<jiff::Timestamp> {
 
 #[cfg(test)]
 mod tests {
-    use super::ShopZone;
+    use super::{Bound, ShopZone};
 
     #[test]
     fn a_time_without_an_offset_is_what_the_shops_clocks_show() {
@@ -129,16 +156,25 @@ mod tests {
             ("Asia/Tokyo", "9999-12-31", "9999-12-31T00:00:00.000Z"),
         ] {
             let zone = ShopZone::named(name).unwrap();
-            let time = zone.read(typed).unwrap();
+            let time = zone.read(typed, Bound::Start).unwrap();
             assert_eq!((zone.show(time).as_str(), shown.parse()), (shown, Ok(time)), "{typed} in {name}");
         }
         assert!(ShopZone::named("Europe/Atlantis").is_none());
     }
 
     #[test]
+    fn an_end_includes_the_day_that_it_names() {
+        let zone = ShopZone::named("Europe/Berlin").unwrap();
+        let end = |typed| zone.read(typed, Bound::End).unwrap();
+        assert_eq!(zone.show(end("2027-10-31")), "2027-11-01T00:00:00+01:00");
+        assert_eq!(zone.show(end("2027-10-31T00:00")), "2027-10-31T00:00:00+02:00");
+        assert_eq!(zone.date(end("2027-10-31")).to_string(), "2027-11-01");
+    }
+
+    #[test]
     fn without_the_setting_times_are_in_utc() {
         let zone = ShopZone::default();
-        assert_eq!(zone.show(zone.read("2027-01-31").unwrap()), "2027-01-31T00:00:00.000Z");
-        assert!(zone.read("2027-01-31T09:00").is_err());
+        assert_eq!(zone.show(zone.read("2027-01-31", Bound::Start).unwrap()), "2027-01-31T00:00:00.000Z");
+        assert!(zone.read("2027-01-31T09:00", Bound::Start).is_err());
     }
 }

@@ -30,6 +30,8 @@ pub enum Kind {
     Money,
     /// A date or a time, as a spreadsheet saves it.
     Time,
+    /// As `Time`, but a date includes its day.
+    EndTime,
     /// Items with `|` between them. `||` is that sign itself.
     List(&'static Kind),
     /// `FROM=VALUE`, with the name of the value's member.
@@ -49,6 +51,10 @@ pub fn money(text: &str) -> Result<Money, String> {
 }
 
 impl Kind {
+    pub(super) fn is_time(self) -> bool {
+        matches!(self, Self::Time | Self::EndTime)
+    }
+
     pub(super) fn read(self, text: &str, dates: &mut Dates) -> Result<Value, String> {
         let text = text.trim();
         Ok(match self {
@@ -70,6 +76,7 @@ impl Kind {
             Self::Truth => json!(truth(text).ok_or_else(|| input::refused(text, "expected true or false"))?),
             Self::Money => json!(money(&input::code(text).replace('€', "EUR"))?),
             Self::Time => json!(dates.read(text)?),
+            Self::EndTime => json!(dates.read_end(text)?),
             Self::List(kind) => text
                 .replace("||", "\0")
                 .split('|')

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use shop::calendar::Date;
 use shop::input;
 use shop::time::Timestamp;
-use shopnode_api_types::pricing::ShopZone;
+use shopnode_api_types::pricing::{Bound, ShopZone};
 
 const MONTHS: [&str; 12] = [
     "january",
@@ -78,6 +78,15 @@ impl Dates {
             Ok(self.zone.when_clocks_show(read))
         });
         read.map_err(|cause| input::refused(cell, cause).into())
+    }
+
+    /// Reads the end of a period. A date without a time includes its day.
+    pub(crate) fn read_end(&mut self, cell: &str) -> Result<Timestamp, String> {
+        if !split(&input::code(cell)).1.is_empty() {
+            return self.read(cell);
+        }
+        self.assumes_zone |= self.zone.name().is_some();
+        Ok(self.zone.bound_of(self.day(cell)?, Bound::End))
     }
 
     /// Reads a day. Spreadsheets may add a time to it, which is ignored.

@@ -100,7 +100,7 @@ pub fn cells<T: Row>(row: &T, zone: &ShopZone) -> Vec<String> {
     let row = json!(row);
     let text = |(_, pointer, kind): &Column| {
         let text = row.pointer(pointer).map(|value| kind.write(value)).unwrap_or_default();
-        if *kind == Kind::Time { text.parse().map_or(text, |time| zone.show(time)) } else { text }
+        if kind.is_time() { text.parse().map_or(text, |time| zone.show(time)) } else { text }
     };
     T::COLUMNS.iter().map(text).collect()
 }
@@ -146,8 +146,7 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
     let is_old = stamps.iter().any(|stamp| *stamp != current);
     let columns = columns::<T>(&file.header)
         .map_err(|error| file.read_as.iter().map(ToString::to_string).chain([error]).collect::<Vec<_>>())?;
-    let is_time =
-        |at: &usize| columns.get(*at).copied().flatten().is_some_and(|column| column.2 == Kind::Time);
+    let is_time = |at: &usize| columns.get(*at).copied().flatten().is_some_and(|column| column.2.is_time());
     let cells = records.iter().flat_map(|(_, record)| record.iter().enumerate());
     let mut dates =
         Dates::of(hints.date_order, hints.zone, cells.filter(|(at, _)| is_time(at)).map(|(_, text)| text));

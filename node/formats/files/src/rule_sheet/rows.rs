@@ -9,7 +9,7 @@ use shop::pricing::tax::TaxRate;
 use shopnode_api_types::Checks;
 use shopnode_api_types::pricing::{check_price_rule, check_shipping_method, read_promotion, read_tax_rate};
 
-use super::Kind::{self, Area, Category, List, Money, Text, Tier, Time, Truth, Weight, Whole, Word};
+use super::Kind::{self, Area, Category, EndTime, List, Money, Text, Tier, Time, Truth, Weight, Whole, Word};
 use super::{Column, Row};
 
 /// One price rule of a variant.
@@ -27,7 +27,7 @@ impl Row for PriceRow {
         ("list", "/rule/list", Word),
         ("price", "/rule/price", Money),
         ("from", "/rule/from", Time),
-        ("until", "/rule/until", Time),
+        ("until", "/rule/until", EndTime),
         ("min_quantity", "/rule/min_quantity", Whole),
         ("group", "/rule/group", Word),
         ("areas", "/rule/areas", List(&Area)),
@@ -112,7 +112,7 @@ impl Row for Promotion {
         ("areas", "/areas", List(&Area)),
         ("first_order", "/first_order", Truth),
         ("from", "/from", Time),
-        ("until", "/until", Time),
+        ("until", "/until", EndTime),
         ("combines_with", "/combines_with", List(&Word)),
         ("max_uses", "/max_uses", Whole),
         ("max_uses_per_customer", "/max_uses_per_customer", Whole),

@@ -43,6 +43,16 @@ fn an_export_is_read_back_and_has_no_formula() {
 }
 
 #[test]
+fn a_rule_includes_its_last_day() {
+    for (cell, end) in
+        [("31.01.2027", "2027-02-01T00:00:00.000Z"), ("31.01.2027 0:00", "2027-01-31T00:00:00.000Z")]
+    {
+        let (row, _) = one::<PriceRow>(&format!("sku,list,price,until\nTEA,sale,5 EUR,{cell}"));
+        assert_eq!(row["rule"]["until"], end);
+    }
+}
+
+#[test]
 fn files_are_read_as_spreadsheets_save_them() {
     let clean = read::<TaxRate>("area,name,percent\nFR,Réduit,5.5".as_bytes()).unwrap();
     let saved = "sep=;\r\nOur rates;;\r\nPercent; AREA ;Name;\r\n;;\r\n5,5 %;fr;Réduit;\r\n";

@@ -2,12 +2,12 @@
 //! Loading that page again repeats the request, which gets the same code.
 
 use axum::response::{IntoResponse, Response};
-use jiff::civil::Date;
 use serde_json::{Value, json};
 use shop::ids::{CustomerId, GiftCardId};
-use shop::{Code, Timestamp, detail};
+use shop::{Code, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::payment::gift_card::{GiftCardInput, GiftCardView, RenewalInput};
+use shopnode_api_types::pricing::{Bound, ShopZone};
 use shopnode_app::payments::gift_cards::{find_card, issue_card, renew_card};
 use shopnode_gateway::{PathId, Problem};
 
@@ -44,11 +44,7 @@ fn body(page: &Page, form: &Form) -> Result<Value, Problem> {
     let mut body = form.json()?;
     let day = form.text("_last_day");
     if !day.is_empty() {
-        let end =
-            day.parse::<Date>().and_then(|day| day.tomorrow()?.to_zoned_datetime(page.zone.clone())).ok();
-        let end = end
-            .and_then(|end| u64::try_from(end.timestamp().as_millisecond()).ok())
-            .map(Timestamp::from_millis);
+        let end = day.parse().ok().map(|day| ShopZone::from(page.zone.clone()).bound_of(day, Bound::End));
         let refused =
             || Problem::at(Code::InvalidValue, "/_last_day", detail!("enter a date that is not in the past"));
         body["expires_at"] = json!(end.filter(|end| *end > page.call.app.clock.now()).ok_or_else(refused)?);

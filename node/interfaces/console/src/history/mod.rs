@@ -1,7 +1,6 @@
 //! The audit trail, and undoing changes.
 
 use axum::response::Response;
-use jiff::civil::Date;
 use serde_json::{Value, json};
 use shop::audit::MAX_CHANGES;
 use shop::ids::OrderId;
@@ -9,6 +8,7 @@ use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_api_types::Limit;
 use shopnode_api_types::audit::AuditQuery;
+use shopnode_api_types::pricing::{Bound, ShopZone};
 use shopnode_app::audit::{find_history, list_history, undo_change};
 use shopnode_app::names::Nameable;
 use shopnode_gateway::{PathId, Problem, Routes};
@@ -48,8 +48,8 @@ async fn list(page: Page) -> Result<Screen, Problem> {
     let content = async {
         let mut query: AuditQuery = page.query(&["q", "from", "to"])?;
         query.limit = Limit::new(ON_A_PAGE);
-        query.since = start_of(&page, "from", Ok)?.or(query.since);
-        query.until = start_of(&page, "to", Date::tomorrow)?.or(query.until);
+        query.since = bound_of(&page, "from", Bound::Start)?.or(query.since);
+        query.until = bound_of(&page, "to", Bound::End)?.or(query.until);
         if let Some(name) = page.parameter("q") {
             let number = name.trim_start_matches('#');
             let orders = page.call.read_records(|view| Ok(OrderId::named(view, number)?)).await?.value;
@@ -61,16 +61,11 @@ async fn list(page: Page) -> Result<Screen, Problem> {
     page.list("history/list.html", content.await)
 }
 
-/// Returns the time at which a day begins in the shop's zone. `shift` makes that day of the parameter's.
-fn start_of(
-    page: &Page,
-    parameter: &str,
-    shift: fn(Date) -> Result<Date, jiff::Error>,
-) -> Result<Option<Timestamp>, Problem> {
+/// Returns the start or the end of the day in a parameter.
+fn bound_of(page: &Page, parameter: &str, bound: Bound) -> Result<Option<Timestamp>, Problem> {
     let Some(text) = page.parameter(parameter) else { return Ok(None) };
-    let start = text.parse().and_then(shift).and_then(|day| day.to_zoned_datetime(page.zone.clone()));
-    let start = start.map_err(|_| Problem::new(Code::InvalidParameter, "enter a date"))?;
-    Ok(Some(Timestamp::from_millis(start.timestamp().as_millisecond().try_into().unwrap_or(0))))
+    let day = text.parse().map_err(|_| Problem::new(Code::InvalidParameter, "enter a date"))?;
+    Ok(Some(ShopZone::from(page.zone.clone()).bound_of(day, bound)))
 }
 
 async fn show(page: Page, PathId(index): PathId<u64>) -> Result<Screen, Problem> {

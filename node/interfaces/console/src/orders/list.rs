@@ -1,11 +1,11 @@
 //! The list of orders, and its saved views.
 
 use axum::response::Response;
-use jiff::civil::Date;
 use serde_json::json;
 use shop::user::Scope;
-use shop::{Code, Detail, Timestamp, detail};
+use shop::{Code, Detail, detail};
 use shopnode_api_types::order::{MAX_BATCH, OrdersQuery};
+use shopnode_api_types::pricing::{Bound, ShopZone};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::lists::list_orders;
 use shopnode_app::views::{delete_view, list_views, save_view};
@@ -24,14 +24,12 @@ const AS_TYPED: [&str; 4] = ["from", "to", "min", "max"];
 pub(super) fn query(page: &Page, own: &[&str]) -> Result<OrdersQuery, Problem> {
     let mut query: OrdersQuery = page.query(&[&AS_TYPED[..], own].concat())?;
     let invalid = |detail: Detail| Problem::new(Code::InvalidParameter, detail);
-    let midnight = |text: &str, is_end: bool| {
-        let day = text.parse::<Date>().and_then(|day| if is_end { day.tomorrow() } else { Ok(day) });
-        let start = day.and_then(|day| day.to_zoned_datetime(page.zone.clone()));
-        let start = start.map_err(|_| invalid(detail!("{text:?} is not a date", text)))?;
-        Ok::<_, Problem>(Timestamp::from_millis(start.timestamp().as_millisecond().max(0).cast_unsigned()))
+    let midnight = |text: &str, bound: Bound| {
+        let day = text.parse().map_err(|_| invalid(detail!("{text:?} is not a date", text)))?;
+        Ok::<_, Problem>(ShopZone::from(page.zone.clone()).bound_of(day, bound))
     };
-    query.from = query.from.max(page.parameter("from").map(|text| midnight(text, false)).transpose()?);
-    let until = page.parameter("to").map(|text| midnight(text, true)).transpose()?;
+    query.from = query.from.max(page.parameter("from").map(|text| midnight(text, Bound::Start)).transpose()?);
+    let until = page.parameter("to").map(|text| midnight(text, Bound::End)).transpose()?;
     query.until = query.until.into_iter().chain(until).min();
     let sign = if page.language == Language::GERMAN { Decimal::Comma } else { Decimal::Point };
     for (name, total) in [("min", &mut query.min_total), ("max", &mut query.max_total)] {
