@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Since};
 
+use crate::calendar::Calendar;
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -29,8 +30,8 @@ use crate::version::{BALANCE_SINCE, PROVIDER_MINIMUM_SINCE};
 const MAX_ORDERS: usize = 100;
 /// How long the email with a code is tried: 7 days.
 const EMAIL_MILLIS: u64 = 7 * 24 * 3_600_000;
-/// How long a card stays valid at least after a refund to it: 90 days.
-const REFUND_MILLIS: u64 = 90 * 24 * 3_600_000;
+/// How long a card stays valid at least after a refund to it.
+const REFUND_DAYS: u32 = 90;
 /// How long a webhook shows that the card processor is in use: 30 days.
 const IN_USE_MILLIS: u64 = 30 * 24 * 3_600_000;
 
@@ -51,7 +52,7 @@ pub struct GiftCard {
     /// What it had at first.
     pub amount: Money,
     pub balance: Money,
-    /// The first moment at which it no longer pays.
+    /// See [`has_expired`].
     pub expires_at: Option<Timestamp>,
     pub is_disabled: bool,
     /// The latest 100 orders that it has paid for. Their payments have the amounts.
@@ -153,13 +154,18 @@ impl GiftCard {
     }
 
     /// Returns why the card pays for nothing now.
-    pub fn obstacle(&self, now: Timestamp) -> Option<String> {
+    pub fn obstacle(&self, calendar: &Calendar, now: Timestamp) -> Option<String> {
         match self.expires_at {
             _ if self.is_disabled => Some("this gift card is disabled".to_owned()),
-            Some(at) if at <= now => Some(format!("this gift card expired at {at}")),
+            Some(at) if has_expired(calendar, at, now) => Some(format!("this gift card expired at {at}")),
             _ => (self.balance.amount == 0).then(|| "this gift card is used up".to_owned()),
         }
     }
+}
+
+/// Returns whether a card's last day is over. That is the day just before `expires_at`, which its holder was told without a time.
+pub fn has_expired(calendar: &Calendar, expires_at: Timestamp, now: Timestamp) -> bool {
+    calendar.last_moment(expires_at.minus_millis(1)) < now
 }
 
 /// Returns the card whose code has this hash, or rejects the member at `pointer`.
@@ -178,7 +184,9 @@ pub(crate) fn store_with_new_code(
     id: GiftCardId,
     card: GiftCard,
 ) -> Result<Outcome, Halt> {
-    if card.expires_at.is_some_and(|at| at <= ctx.now) {
+    if let Some(at) = card.expires_at
+        && has_expired(&Calendar::of(ctx)?, at, ctx.now)
+    {
         return Err(Rejection::at(
             Code::InvalidValue,
             "/expires_at",
@@ -252,7 +260,7 @@ pub(crate) fn pay(
     let currency = draft.order.currency;
     let other_currency = (card.balance.currency != currency)
         .then(|| format!("this gift card is in {}, but the order is in {currency}", card.balance.currency));
-    if let Some(why) = card.obstacle(ctx.now).or(other_currency) {
+    if let Some(why) = card.obstacle(&Calendar::of(ctx)?, ctx.now).or(other_currency) {
         return Err(Rejection::at(Code::GiftCardNotUsable, pointer, why).into());
     }
     // The new card would outlive a refund or a dispute of the old one, and its expiry.
@@ -305,7 +313,7 @@ pub(super) fn credit(ctx: &mut Ctx<'_, '_>, order: &Order, position: usize, amou
     card.balance.amount += if storage::planted!("gift-card-not-credited") { 0 } else { amount };
     // An abandoned checkout must not prolong a card.
     let was_sold = order.ledger.iter().any(|entry| entry.reason == ledger::Reason::Sale);
-    let usable_until = ctx.now.plus_millis(REFUND_MILLIS);
+    let usable_until = Calendar::of(ctx)?.after(ctx.now, REFUND_DAYS);
     if ctx.active_version >= BALANCE_SINCE && was_sold && card.expires_at.is_some_and(|at| at < usable_until)
     {
         gift_card_history::record(ctx, id, &card)?;

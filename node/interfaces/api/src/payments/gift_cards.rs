@@ -2,6 +2,7 @@
 
 use axum::response::Response;
 use http::StatusCode;
+use shop::calendar::Calendar;
 use shop::payment::gift_card;
 use shopnode_api_types::payment::gift_card::{GiftBalanceView, GiftCodeInput, hash_of, test_obstacle};
 use shopnode_app::payments::gift_cards::{
@@ -45,11 +46,12 @@ async fn balance(call: Call, body: Json<GiftCodeInput>) -> Result<Response, Prob
     let of_test = test_obstacle(body.value.code.reveal(), call.app.providers());
     let seen = call.read_records(|view| {
         let (id, card) = gift_card::by_code(view, &hash, "/code")?;
+        let calendar = Calendar::at(view, call.app.health.active_version())?;
         Ok(GiftBalanceView {
             id,
             balance: card.balance,
             expires_at: card.expires_at,
-            obstacle: card.obstacle(now).or_else(|| of_test.map(str::to_owned)),
+            obstacle: card.obstacle(&calendar, now).or_else(|| of_test.map(str::to_owned)),
         })
     });
     seen.await?.answer()

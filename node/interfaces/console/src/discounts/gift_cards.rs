@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use axum::response::Response;
 use serde_json::{Value, json};
+use shop::calendar::Calendar;
 use shop::ids::{CustomerId, GiftCardId};
 use shop::order::queries;
+use shop::payment::gift_card::has_expired;
 use shop::user::{Scope, customer};
-use shop::{Code, Private, Timestamp, detail};
+use shop::{Code, Private, detail};
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::payment::gift_card::{
     GiftCardView, GiftCardsQuery, GiftDetailsInput, GiftResendInput,
@@ -70,11 +72,14 @@ pub async fn chosen_customer(page: &Page, form: &Form) -> Result<Option<Customer
 }
 
 /// Adds what the API's view leaves to its reader.
-fn shown(card: &GiftCardView, now: Timestamp) -> Value {
+fn shown(page: &Page, card: &GiftCardView) -> Result<Value, Problem> {
+    let app = &page.call.app;
+    let calendar = app.read_now(|view| Ok(Calendar::at(view, app.health.active_version())?))?.value;
     let mut shown = json!(card);
-    shown["is_expired"] = card.expires_at.is_some_and(|end| end <= now).into();
+    shown["is_expired"] =
+        card.expires_at.is_some_and(|end| has_expired(&calendar, end, app.clock.now())).into();
     shown["valid_until"] = json!(card.expires_at.map(|end| end.minus_millis(1)));
-    shown
+    Ok(shown)
 }
 
 pub async fn list(page: Page) -> Result<Screen, Problem> {
@@ -93,7 +98,7 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
         let list = list_cards(&page.call, query).await?.value;
         let customers =
             customers(&page, list.data.iter().filter_map(|card| card.customer_id).chain(asked_for))?;
-        let cards = Vec::from_iter(list.data.iter().map(|card| shown(card, page.call.app.clock.now())));
+        let cards = list.data.iter().map(|card| shown(&page, card)).collect::<Result<Vec<_>, _>>()?;
         Ok::<_, Problem>(
             json!({"list": {"data": cards, "next_cursor": list.next_cursor}, "customers": customers}),
         )
@@ -124,7 +129,7 @@ pub async fn screen(page: &Page, card: &GiftCardView) -> Result<Screen, Problem>
         .read_now(|view| Ok(bought_in.map(|id| queries::get(view, id)).transpose()?.flatten()))?;
     let content = json!({
         "bought_in": bought_in.value.map(|order| order.number),
-        "card": shown(card, page.call.app.clock.now()), "orders": orders, "entries": entries,
+        "card": shown(page, card)?, "orders": orders, "entries": entries,
         "customer": customers(page, card.customer_id)?.values().next(),
     });
     Ok(page.show("discounts/gift_card.html", content))

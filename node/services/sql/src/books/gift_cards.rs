@@ -4,6 +4,7 @@ use rusqlite::{OptionalExtension, params};
 use shop::Timestamp;
 use shop::ids::{GiftCardId, OrderId};
 use shopnode_api_types::books::{GiftCardBalance, GiftCardFigures};
+use shopnode_api_types::pricing::{Bound, ShopZone};
 
 use super::{Books, OrderFacts, Totals, add, get, parse};
 use crate::Error;
@@ -47,6 +48,9 @@ pub(super) fn liabilities(
 ) -> Result<(), Error> {
     let db = orders.db;
     let period = &books.report.period;
+    let zone = ShopZone::named(&period.time_zone).unwrap_or_default();
+    // A card that expires in the course of today pays until midnight.
+    let expired_before = zone.bound_of(zone.date(now), Bound::Start).plus_millis(1);
     let mut history = db.prepare(UNTIL)?;
     let mut refunded_by = db.prepare(
         "SELECT order_id FROM refunds WHERE gift_card_id = ? AND destination = 'gift_card' LIMIT 1",
@@ -70,7 +74,7 @@ pub(super) fn liabilities(
             if id.created_at() >= at {
                 return Ok(Until::default());
             }
-            history.query_one(params![id.to_string(), at.to_string(), now.to_string()], |row| {
+            history.query_one(params![id.to_string(), at.to_string(), expired_before.to_string()], |row| {
                 let redeemed = row.get(0)?;
                 let restored = row.get(1)?;
                 let revoked = row.get(2)?;

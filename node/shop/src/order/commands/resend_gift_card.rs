@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::SealedCode;
+use crate::calendar::Calendar;
 use crate::command::Execute;
 use crate::ids::GiftCardId;
 use crate::order::record::{Draft, erased};
@@ -22,7 +23,7 @@ impl Execute for ResendGiftCard {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let card = gift_card::get(&*ctx.tx, self.id)?;
         let purchase = card.bought()?;
-        if let Some(why) = card.obstacle(ctx.now) {
+        if let Some(why) = card.obstacle(&Calendar::of(ctx)?, ctx.now) {
             return Err(Rejection::new(Code::Conflict, why).into());
         }
         let mut draft = Draft::load(ctx, purchase.order)?;

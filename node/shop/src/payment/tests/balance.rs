@@ -292,6 +292,23 @@ fn money_that_a_dispute_has_taken_does_not_pay_for_added_items() {
 }
 
 #[test]
+fn a_gift_card_pays_on_all_of_its_last_day() {
+    let mut desk = Desk::new();
+    desk.harness.active_version = 11;
+    let code = GiftCode { hash: "ab".repeat(32), ending: "WXYZ".into() };
+    let payment = Some(Choice { provider: Provider::GiftCard, method: code.hash.clone(), capture: None });
+    let buy = || PlaceOrder { payment: payment.clone(), ..lines(&[("TEA-1", 1)]) };
+    let expires_at = Some(desk.harness.now().plus_millis(DAY_MILLIS / 24));
+    desk.harness.ok(IssueGiftCard { code, amount: Money::new(4_500, Currency::EUR), expires_at });
+    desk.harness.pass_millis(DAY_MILLIS - 60_000);
+    assert!(desk.try_place(buy()).is_err());
+    desk.harness.active_version = VERSIONS.most;
+    desk.place(buy());
+    desk.harness.pass_millis(60_000);
+    assert!(desk.try_place(buy()).is_err());
+}
+
+#[test]
 fn a_refund_to_an_expired_gift_card_can_be_spent() {
     let mut desk = Desk::new();
     desk.harness.active_version = VERSIONS.most;

@@ -1,5 +1,6 @@
 //! The sentences about an order's money, for each way to pay.
 
+use shop::calendar::Calendar;
 use shop::event::Event;
 use shop::ids::RefundId;
 use shop::order::{Order, Orders};
@@ -165,9 +166,10 @@ impl Facts<'_> {
             _ if refund.is_by_transfer() => ("by_transfer", true),
             Some(attempt) if attempt.provider == Provider::GiftCard => {
                 let card = self.gift_card(attempt)?;
-                let is_invalid = card
-                    .as_ref()
-                    .is_some_and(|card| card.obstacle(self.at).is_some() && card.balance.amount > 0);
+                let calendar = Calendar::read(self.view)?;
+                let is_invalid = card.as_ref().is_some_and(|card| {
+                    card.obstacle(&calendar, self.at).is_some() && card.balance.amount > 0
+                });
                 let name = if is_invalid { "back_on_invalid_gift_card" } else { "back_on_gift_card" };
                 return Ok((
                     true,

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use shop::bill::Bill;
+use shop::calendar::Calendar;
 use shop::cart::unpaid::without_holds;
 use shop::catalog::{Filled, Slug, sku};
 use shop::order::quantities::Violation;
@@ -508,7 +509,7 @@ impl Code {
         let found = visit.app.read_now(|view| {
             let view = &without_holds(view, Some(cart.view.id))?;
             match hash_of(typed, "").map(|hash| gift_card::by_code(view, &hash, "")) {
-                Ok(Ok((_, card))) => Ok(Some(card)),
+                Ok(Ok((_, card))) => Ok(Some((card, Calendar::at(view, visit.app.health.active_version())?))),
                 Ok(Err(Halt::Rejected(_))) | Err(_) => Ok(None),
                 Ok(Err(fault)) => Err(fault.into()),
             }
@@ -516,9 +517,13 @@ impl Code {
         Ok(match found?.value {
             None => Ok(Code { label: value.clone(), value, balance: None }),
             Some(_) if test_obstacle(typed, visit.app.providers()).is_some() => Err("test_gift_card"),
-            Some(card) if card.balance.currency != cart.view.currency => Err("gift_card_currency"),
-            Some(card) if card.balance.amount <= 0 || card.obstacle(visit.now).is_some() => Err("gift_card"),
-            Some(card) => Ok(Code {
+            Some((card, _)) if card.balance.currency != cart.view.currency => Err("gift_card_currency"),
+            Some((card, calendar))
+                if card.balance.amount <= 0 || card.obstacle(&calendar, visit.now).is_some() =>
+            {
+                Err("gift_card")
+            }
+            Some((card, _)) => Ok(Code {
                 value: value.replace(['-', ' '], ""),
                 label: format!("{} …{}", visit.text("bill", "gift_card"), card.code.ending),
                 balance: Some(card.balance.amount),
