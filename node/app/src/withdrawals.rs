@@ -1,5 +1,6 @@
 //! Declares, reads and decides on withdrawals.
 
+use shop::calendar::Calendar;
 use shop::ids::{OrderId, WithdrawalId};
 use shop::payment::LimitedCommand;
 use shop::storefront::{WithdrawalFunction, storefront};
@@ -67,11 +68,12 @@ pub fn view_of(view: &View<'_>, (id, found): Entry, now: Timestamp) -> Result<Wi
         }
         _ => (None, None),
     };
+    let calendar = Calendar::read(view)?;
     Ok(WithdrawalView {
         id,
         declared_at: id.created_at(),
-        refund_by: id.refund_by(),
-        is_overdue: found.is_open() && now > id.refund_by(),
+        refund_by: withdrawal::refund_by(&calendar, id.created_at()),
+        is_overdue: found.is_open() && withdrawal::is_refund_overdue(&calendar, id.created_at(), now),
         status: match (found.is_open(), found.is_accepted) {
             (false, _) => WithdrawalStatus::Resolved,
             (true, true) => WithdrawalStatus::Accepted,
@@ -85,7 +87,9 @@ pub fn view_of(view: &View<'_>, (id, found): Entry, now: Timestamp) -> Result<Wi
         order_id,
         order_number: order.as_ref().map(|order| order.number),
         proof,
-        seems_late: order.as_ref().is_some_and(|order| withdrawal::period_seems_over(order, id.created_at())),
+        seems_late: order
+            .as_ref()
+            .is_some_and(|order| withdrawal::period_seems_over(&calendar, order, id.created_at())),
         cancel_refund,
         cancel_payout,
         to_cancel: WithdrawnLine::all(&to_cancel),

@@ -4,6 +4,7 @@ mod handling;
 
 use serde_json::Value;
 use shop::actor::Caller;
+use shop::calendar::Calendar;
 use shop::ids::{OrderId, ReturnId};
 use shop::order::{Order, queries as orders};
 use shop::returns::queries::{self, Place};
@@ -93,14 +94,16 @@ pub async fn find_return(call: &Call, id: ReturnId) -> Result<ReadResult<ReturnV
 pub async fn find_order_returns(call: &Call, id: OrderId) -> Result<ReadResult<OrderReturns>, Problem> {
     let caller = caller(call, id, Scope::OrdersView).await?;
     let now = call.app.clock.now();
+    let active_version = call.app.health.active_version();
     call.read(move |view| {
+        let calendar = Calendar::at(view, active_version)?;
         let order = orders::get(view, id)?.filter(|order| caller.may_touch(order.owner));
         let order = order.ok_or_else(order_not_found)?;
         let policy = settings(view)?.settings;
         let lines = (0..=u16::MAX).take(order.lines.len()).map(|line| {
             let quantity = match caller {
                 Caller::Staff => order.returnable_units(line),
-                Caller::Shopper(_) => order.requestable_units(line, policy.window_days, now),
+                Caller::Shopper(_) => order.requestable_units(line, &calendar, policy.window_days, now),
             };
             ReturnableLine { line, quantity }
         });

@@ -105,7 +105,7 @@ pub struct WithdrawalView {
     pub declared_at: Timestamp,
     /// 14 days after the declaration. The refund may wait until the goods, or proof of their return, have arrived.
     pub refund_by: Timestamp,
-    /// Whether it is open after `refund_by`.
+    /// Whether it is open after the day of `refund_by`.
     pub is_overdue: bool,
     pub status: WithdrawalStatus,
     /// Null after an erasure.

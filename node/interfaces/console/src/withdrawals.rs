@@ -2,6 +2,7 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
+use shop::calendar::Calendar;
 use shop::ids::WithdrawalId;
 use shop::order::queries;
 use shop::user::Scope;
@@ -35,9 +36,13 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// Returns how many withdrawals are open, and the first deadline.
 pub async fn waiting(page: &Page) -> Result<Value, Problem> {
-    let ids = page.call.read(|view| Ok(withdrawal::queries::open_ids(view, MAX_COUNTED)?)).await?.value;
-    let refund_by = ids.first().map(WithdrawalId::refund_by);
-    let is_overdue = refund_by.is_some_and(|end| end < page.call.app.clock.now());
+    let seen =
+        page.call.read(|view| Ok((withdrawal::queries::open_ids(view, MAX_COUNTED)?, Calendar::read(view)?)));
+    let (ids, calendar) = seen.await?.value;
+    let oldest = ids.first().map(|id| id.created_at());
+    let refund_by = oldest.map(|at| withdrawal::refund_by(&calendar, at));
+    let now = page.call.app.clock.now();
+    let is_overdue = oldest.is_some_and(|at| withdrawal::is_refund_overdue(&calendar, at, now));
     Ok(json!({"count": ids.len(), "refund_by": refund_by, "is_overdue": is_overdue}))
 }
 

@@ -57,6 +57,15 @@ fn request(order: OrderId, lines: &[(u16, u32)]) -> RequestReturn {
     RequestReturn { order, caller: Caller::Shopper(None), lines: wanted(lines) }
 }
 
+#[test]
+fn a_return_can_be_requested_on_all_of_the_last_day() {
+    let (mut desk, order) = shipped();
+    desk.harness.pass_millis(31 * DAY_MILLIS - 60_000);
+    desk.harness.ok(request(order, &[(0, 1)]));
+    desk.harness.pass_millis(60_000);
+    assert_eq!(desk.harness.refused(request(order, &[(0, 1)])).code, Code::Conflict);
+}
+
 fn at_once(order: OrderId, lines: &[(u16, u32)], refund: ReturnRefund) -> CreateReturn {
     CreateReturn {
         order,

@@ -5,14 +5,13 @@
 
 use std::borrow::Cow;
 
+use crate::calendar::Calendar;
 use crate::inventory::{self, Outstanding};
 use crate::order::Order;
 use crate::payment::{Credit, CreditSource, Purpose};
 use crate::replay::refunds::opening;
 use crate::time::Timestamp;
 use crate::version::RESTOCK_AT_SOURCE_SINCE;
-
-const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// What refunds on the order itself have done with the units of a return.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -32,12 +31,17 @@ impl Order {
     }
 
     /// Returns the units of a line for which the customer can request a return now.
-    pub fn requestable_units(&self, position: u16, window_days: u16, now: Timestamp) -> u32 {
-        let window = u64::from(window_days) * DAY_MILLIS;
-        let recent = self
-            .fulfilments
-            .iter()
-            .filter(|parcel| now.since(parcel.delivered_at.unwrap_or(parcel.shipped_at)) < window);
+    pub fn requestable_units(
+        &self,
+        position: u16,
+        calendar: &Calendar,
+        window_days: u16,
+        now: Timestamp,
+    ) -> u32 {
+        let recent = self.fulfilments.iter().filter(|parcel| {
+            let from = parcel.delivered_at.unwrap_or(parcel.shipped_at);
+            window_days > 0 && now < calendar.deadline(from, window_days.into())
+        });
         let of_line = recent.flat_map(|parcel| &parcel.lines).filter(|(line, _)| *line == position);
         self.returnable_units(position).min(of_line.map(|(_, units)| units).sum())
     }

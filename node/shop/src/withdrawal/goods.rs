@@ -2,7 +2,7 @@
 
 use storage::{Fault, Read, ReadBytes};
 
-use super::model::DAY_MILLIS;
+use crate::calendar::Calendar;
 use crate::ids::{OrderId, WithdrawalId};
 use crate::order::record::{Draft, not_found};
 use crate::order::{Fulfilment, Line, Order, Orders, Status};
@@ -12,9 +12,9 @@ use crate::withdrawal::{Event, Resolution, Resolved, Withdrawal, queries, record
 use crate::{Code, Ctx, Halt, Rejection, Timestamp, detail};
 
 /// The 14 days of Article 9, which start after the day of delivery.
-const PERIOD_MILLIS: u64 = 15 * DAY_MILLIS;
+const PERIOD_DAYS: u32 = 15;
 /// How long a parcel is taken to travel if its delivery is not recorded.
-const TRANSIT_MILLIS: u64 = 7 * DAY_MILLIS;
+const TRANSIT_DAYS: u32 = 7;
 
 /// The units of a withdrawal, by the positions of their lines.
 #[derive(Default)]
@@ -28,13 +28,14 @@ pub(super) struct Units {
 
 /// Returns whether the last parcel seems to have arrived too long ago. Holidays and missing information extend the
 /// period, so this never refuses a withdrawal.
-pub fn period_seems_over(order: &Order, at: Timestamp) -> bool {
-    let arrival =
-        |parcel: &Fulfilment| parcel.delivered_at.unwrap_or(parcel.shipped_at.plus_millis(TRANSIT_MILLIS));
+pub fn period_seems_over(calendar: &Calendar, order: &Order, at: Timestamp) -> bool {
+    let arrival = |parcel: &Fulfilment| {
+        parcel.delivered_at.unwrap_or_else(|| calendar.after(parcel.shipped_at, TRANSIT_DAYS))
+    };
     // For downloads, the period begins with the contract (Article 9(2)(c)).
     let ordered = order.lines.iter().any(Line::is_download).then_some(order.created_at);
     let last = order.shipments().map(|(_, parcel)| arrival(parcel)).max().or(ordered);
-    order.all_shipped() && last.is_some_and(|last| at.since(last) > PERIOD_MILLIS)
+    order.all_shipped() && last.is_some_and(|last| at > calendar.after(last, PERIOD_DAYS))
 }
 
 /// Returns the units of each line that can be withdrawn.

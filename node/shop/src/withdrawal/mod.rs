@@ -23,6 +23,6 @@ pub(crate) use goods::{any_upheld, check_shipping, settle};
 pub use goods::{may_ship, period_seems_over, unshipped, withdrawable};
 pub use model::{
     Declaration, OfOrder, OrderWithdrawals, Proof, Resolution, Resolved, Withdrawal, WithdrawalQueues,
-    Withdrawals,
+    Withdrawals, is_refund_overdue, refund_by,
 };
 pub(crate) use record::erase_of_order;

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use storage::Since;
 use utoipa::ToSchema;
 
+use crate::calendar::Calendar;
 use crate::ids::{OrderId, ReturnId, WithdrawalId};
 use crate::private::Private;
 use crate::table;
@@ -133,9 +134,12 @@ impl Withdrawal {
     }
 }
 
-impl WithdrawalId {
-    /// Returns by when the trader must refund (Article 13(1)).
-    pub fn refund_by(&self) -> Timestamp {
-        self.created_at().plus_millis(14 * DAY_MILLIS)
-    }
+/// Returns a time on the last day on which the trader may refund (Article 13(1)).
+pub fn refund_by(calendar: &Calendar, declared_at: Timestamp) -> Timestamp {
+    calendar.after(declared_at, 14)
+}
+
+/// Returns whether that day is over.
+pub fn is_refund_overdue(calendar: &Calendar, declared_at: Timestamp, now: Timestamp) -> bool {
+    now > calendar.last_moment(refund_by(calendar, declared_at))
 }

@@ -4,6 +4,7 @@ mod handle;
 
 use axum::response::Response;
 use serde_json::{Value, json};
+use shop::calendar::Calendar;
 use shop::ids::{OrderId, ReturnId};
 use shop::order::{Order, queries as orders};
 use shop::returns::queries::{self, List};
@@ -23,9 +24,6 @@ use storage::{Fault, View};
 
 use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
 use crate::order_changes::image;
-
-/// Directive 2011/83/EU, Article 13: the money goes back within 14 days of a withdrawal.
-const REFUND_MILLIS: u64 = 14 * 24 * 60 * 60 * 1_000;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -87,10 +85,11 @@ async fn screen(page: &Page, id: ReturnId) -> Result<Screen, Problem> {
         let images = images.collect::<Result<Vec<_>, _>>()?;
         let new_id = it.settlement.as_ref().and_then(|settlement| settlement.exchange_order_id);
         let new_order = new_id.map(|id| orders::get(view, id)).transpose()?.flatten();
+        let calendar = Calendar::read(view)?;
         Ok(json!({
             "order": OrderView::for_staff(id.order(), &order),
             "exchange": new_id.zip(new_order).map(|(id, order)| OrderView::of(id, &order)),
-            "refund_by": it.withdrawn_at.map(|at| at.plus_millis(REFUND_MILLIS)),
+            "refund_by": it.withdrawn_at.map(|at| shop::withdrawal::refund_by(&calendar, at)),
             "policy": shop::returns::settings(view)?.settings,
             "images": images,
             "it": it,

@@ -6,6 +6,7 @@ use axum::response::Response;
 use http::Uri;
 use serde::Serialize;
 use shop::Timestamp;
+use shop::calendar::Calendar;
 use shop::ids::OrderId;
 use shop::money::Money;
 use shop::order::{Deliveries, MAX_CLAIMED, queries};
@@ -129,6 +130,7 @@ async fn list(call: &Call, texts: Arc<Texts>, start: Start, form: Form) -> Resul
     let app = call.app.clone();
     let seen = call.read(move |view| {
         let days = shop::returns::settings(view)?.settings.window_days;
+        let calendar = Calendar::at(view, app.health.active_version())?;
         let mut rows = Vec::new();
         let settings = settings(view)?;
         for id in ids {
@@ -147,7 +149,9 @@ async fn list(call: &Call, texts: Arc<Texts>, start: Start, form: Form) -> Resul
                 due: order.manual_payment_due(),
                 pay_by: order.pay_by().map(|at| deadline(at, settings.time_zone.as_deref(), &texts)),
                 has_return: order.returns.iter().any(|one| one.status.is_open()),
-                may_return: (0..).zip(&order.lines).any(|(at, _)| order.requestable_units(at, days, now) > 0),
+                may_return: (0..)
+                    .zip(&order.lines)
+                    .any(|(at, _)| order.requestable_units(at, &calendar, days, now) > 0),
                 may_reorder: order.status != shop::order::Status::PendingPayment,
             });
         }

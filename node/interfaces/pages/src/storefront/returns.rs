@@ -3,6 +3,7 @@
 use axum::response::Response;
 use http::StatusCode;
 use serde::Serialize;
+use shop::calendar::Calendar;
 use shop::ids::{OrderId, ReturnId};
 use shop::order::Order;
 use shop::returns::{self, Reason, Status, texts};
@@ -56,9 +57,10 @@ pub(super) fn requestable(visit: &Visit, view: &View<'_>, order: &Order) -> Resu
     // An API client's order is returned through that client.
     let is_own = order.owner.is_none() && order.personal.is_some();
     let days = if is_own { returns::settings(view)?.settings.window_days } else { 0 };
+    let calendar = Calendar::at(view, visit.app.health.active_version())?;
     Ok((0..)
         .zip(&order.lines)
-        .map(|(position, _)| order.requestable_units(position, days, visit.now))
+        .map(|(position, _)| order.requestable_units(position, &calendar, days, visit.now))
         .collect())
 }
 

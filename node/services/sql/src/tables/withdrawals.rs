@@ -1,6 +1,7 @@
 //! Withdrawals, without what was declared in them.
 
 use rusqlite::types::Value;
+use shop::calendar::Calendar;
 use shop::ids::WithdrawalId;
 use shop::user::Scope;
 use shop::withdrawal::{Withdrawal, Withdrawals};
@@ -34,8 +35,8 @@ table! {
         /// `settled`, `declined` or `dismissed`. Null while it is open
         resolution TEXT = json(&withdrawal.resolved.as_ref().map(|resolved| resolved.resolution)),
         declared_at TEXT = id.created_at(),
-        /// The legal deadline for the refund
-        refund_by TEXT = id.refund_by(),
+        /// The legal deadline for the refund, counted in UTC
+        refund_by TEXT = shop::withdrawal::refund_by(&Calendar::default(), id.created_at()),
         resolved_at TEXT = withdrawal.resolved.as_ref().map(|resolved| resolved.at),
     }
 }

@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::actor::Caller;
+use crate::calendar::Calendar;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ids::OrderId;
@@ -31,9 +32,10 @@ impl Execute for RequestReturn {
             let detail = "this order has too many returns: contact the shop";
             return Err(Rejection::new(Code::LimitReached, detail).into());
         }
+        let calendar = Calendar::of(ctx)?;
         let is_late = |wanted: &WantedLine| {
             wanted.quantity <= draft.order.returnable_units(wanted.line)
-                && wanted.quantity > draft.order.requestable_units(wanted.line, days, ctx.now)
+                && wanted.quantity > draft.order.requestable_units(wanted.line, &calendar, days, ctx.now)
         };
         if let Some(at) = self.lines.iter().position(is_late) {
             let detail =

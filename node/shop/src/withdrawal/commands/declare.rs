@@ -2,6 +2,7 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span};
 
 use crate::actor::{Actor, Caller};
+use crate::calendar::Calendar;
 use crate::command::Execute;
 use crate::email::{self, Kind};
 use crate::ids::{OrderId, WithdrawalId};
@@ -90,7 +91,7 @@ impl Execute for DeclareWithdrawal {
                 && !may_be_excluded
                 && !has_gift_cards
                 && !may_be_waived
-                && !goods::period_seems_over(&order, ctx.now);
+                && !goods::period_seems_over(&Calendar::of(ctx)?, &order, ctx.now);
             match goods::choose(&*ctx.tx, order_id, &order, &declared.lines)? {
                 Ok(units) if is_plain => goods::take(ctx, id, new, order_id, units)?,
                 _ => _ = Draft::load(ctx, order_id)?.save(ctx)?,

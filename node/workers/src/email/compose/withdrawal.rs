@@ -2,10 +2,11 @@
 //! was typed only to a trusted address.
 
 use shop::Money;
+use shop::calendar::Calendar;
 use shop::email::{Kind, Notification};
 use shop::ids::WithdrawalId;
 use shop::order::Orders;
-use shop::withdrawal::{Declaration, queries};
+use shop::withdrawal::{Declaration, queries, refund_by};
 use shopnode_api_types::settings::local_time;
 use shopnode_api_types::withdrawal::number_in;
 use shopnode_theme::format;
@@ -60,7 +61,8 @@ pub(super) fn draft(
             Some(_) if found.keeps.is_empty() => "notice_returning",
             Some(_) => "notice_cancel",
         };
-        let day = frame.texts.date(&local_time(id.refund_by(), zone));
+        let last = refund_by(&Calendar::read(view)?, id.created_at());
+        let day = frame.texts.date(&local_time(last, zone));
         page.paragraphs.extend([words.say(state, &[]), words.say("notice_refund_by", &[("day", &day)])]);
         let link = |base| format!("{base}/console/withdrawals/{id}");
         page.button =
