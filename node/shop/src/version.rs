@@ -231,6 +231,8 @@ pub const LARGE_PRODUCTS_SINCE: u32 = 12;
 pub const TRAFFIC_SINCE: u32 = 12;
 /// Periods are counted in [days of the shop's time zone](crate::calendar::Calendar), and include all of their last day.
 pub const WHOLE_DAYS_SINCE: u32 = 12;
+/// An order gets the VAT rates that are in force when it is first paid, shipped or invoiced.
+pub const RATE_CHANGES_SINCE: u32 = 12;
 /// A shop can have 200 open locations, instead of 50 in all.
 pub const MORE_LOCATIONS_SINCE: u32 = 12;
 /// A command that is too large for a log entry is compressed.

@@ -130,7 +130,14 @@ impl Writer<'_> {
 
     fn tax(&self, line: &PricedLine, sentences: &mut Vec<String>) {
         let is_included = line.tax_in_prices > 0 && line.tax_in_prices == line.tax;
-        if line.tax_in_prices > 0 && !is_included {
+        if line.tax_in_prices != 0 && !self.pricing.prices_include_tax {
+            let amount = self.money(line.tax_in_prices.abs());
+            sentences.push(say!(
+                self,
+                "The tax rate has changed since the order. The buyer pays the same, so the net price differs by {amount}.",
+                "Der Steuersatz hat sich seit der Bestellung geändert. Der Endpreis bleibt, daher weicht der Nettopreis um {amount} ab."
+            ));
+        } else if line.tax_in_prices > 0 && !is_included {
             let amount = self.money(line.tax_in_prices);
             sentences.push(say!(
                 self,
@@ -398,7 +405,7 @@ impl Writer<'_> {
         )];
         // The rates include canceled units.
         if self.pricing.taxes.iter().map(|tax| tax.amount).sum::<i64>() == order.totals.tax {
-            for line in &self.pricing.taxes {
+            for line in self.pricing.taxes.iter().filter(|line| line.net != 0) {
                 let rate = self.rate(line);
                 let net = self.money(line.net);
                 let amount = self.money(line.amount);

@@ -33,6 +33,16 @@ impl Line {
         };
         Self { unit_price, subtotal, discount, ..self }
     }
+
+    /// Takes a line in net prices, and returns it with the price that a new tax rate has left.
+    pub(super) fn rerated(self, priced: &PricedLine) -> Self {
+        let units = units_in(self.subtotal, priced);
+        if priced.tax_in_prices == 0 || units == 0 {
+            return self;
+        }
+        let subtotal = self.net + self.discount;
+        Self { unit_price: UnitPrice::of(subtotal, units), subtotal, ..self }
+    }
 }
 
 /// Returns the discount on `units` units with the buyer's tax, if the shop's price contains another tax.

@@ -63,6 +63,12 @@ impl Bill {
             subtotal = lines.iter().map(|line| line.subtotal).sum();
             discount = lines.iter().map(|line| line.discount).sum();
             shipping = total - (subtotal - discount);
+        } else if let Some(pricing) = pricing.filter(|_| listed.tax_in_prices() != 0) {
+            for (line, priced) in lines.iter_mut().zip(&pricing.lines) {
+                *line = line.rerated(priced);
+            }
+            subtotal = lines.iter().map(|line| line.subtotal).sum();
+            shipping = total - tax - (subtotal - discount);
         }
         Self {
             currency,

@@ -331,7 +331,10 @@ fn only_names_items(changes: &[Posting]) -> bool {
 
 /// Returns why the sale has changed, if it has just done so. `total` is that of the document.
 fn reason(order: &Order, now: Timestamp, total: i64) -> Option<Reason> {
-    let latest = order.ledger.iter().rfind(|entry| !entry.postings.is_empty())?;
+    let latest = order
+        .ledger
+        .iter()
+        .rfind(|entry| !entry.postings.is_empty() && entry.reason != Reason::RateChange)?;
     // Goods that come back after a loss may only move that loss between tax rates, which does not concern the buyer.
     let moves_loss = total == 0 && matches!(latest.reason, Reason::Return | Reason::Cancellation);
     let is_written_off = order.adjustments.iter().any(|adjustment| adjustment.reason == Reason::WriteOff);

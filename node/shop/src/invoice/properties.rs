@@ -13,6 +13,7 @@ use super::{Invoice, Invoices, IssueInvoice, IssueOn, Kind, LineKind, TaxGroup};
 use crate::Command;
 use crate::actor::Caller;
 use crate::ids::{OrderId, ReturnId};
+use crate::ledger::Reason;
 use crate::order::properties::check_stock;
 use crate::order::testing::{Desk, edit, refund};
 use crate::order::{self, CancelOrder, CancelUnits, FulfilOrder, Order, Orders, Status};
@@ -180,6 +181,10 @@ fn check_document(document: &Invoice) {
     assert_eq!(document.corrects.is_empty(), document.kind == Kind::Invoice, "{document:?}");
 }
 
+fn is_rerated(order: &Order) -> bool {
+    order.ledger.iter().any(|entry| entry.reason == Reason::RateChange)
+}
+
 /// Returns whether everything of the order is due to be invoiced, so that its money was compared.
 fn check_order(order: &Order, documents: &[Invoice], issue_on: IssueOn) -> bool {
     documents.iter().for_each(check_document);
@@ -225,6 +230,8 @@ fn check_order(order: &Order, documents: &[Invoice], issue_on: IssueOn) -> bool 
             let charged = pricing
                 .taxes
                 .iter()
+                // A replaced rate keeps its position, with nothing in it.
+                .filter(|tax| !is_rerated(order) || (tax.net, tax.amount) != (0, 0))
                 .map(|tax| (tax.percent.millionths(), (tax.net + tax.amount, tax.amount)));
             assert_eq!(BTreeMap::from_iter(all.into_iter().filter(|(rate, _)| *rate > 0)), charged.collect());
         }
@@ -244,6 +251,17 @@ fn check_numbers(desk: &Desk, known: &mut Vec<Invoice>) {
     *known = now;
 }
 
+/// With `changes_rates`, both rates are replaced a second after the test begins.
+fn tax_table(is_gross: bool, changes_rates: bool) -> serde_json::Value {
+    let mut table = german_tax(is_gross);
+    for (category, percent) in [(None, "21"), (Some("reduced"), "5")].into_iter().filter(|_| changes_rates) {
+        let from = "2026-01-01T00:00:01Z";
+        let rate = serde_json::json!({"area": "DE", "name": "VAT", "category": category, "percent": percent, "from": from});
+        table["rates"].as_array_mut().unwrap().push(rate);
+    }
+    table
+}
+
 #[test]
 fn invoices_minus_credit_notes_equal_the_money_kept() {
     let cart = vec((0..SKUS.len(), 1..5u32), 1..4);
@@ -255,7 +273,8 @@ fn invoices_minus_credit_notes_equal_the_money_kept() {
         &histories,
         |([is_gross, by_shipment, has_code, pays_later, has_ledger], mut cart, steps)| {
             let issue_on = if by_shipment { IssueOn::Shipment } else { IssueOn::Payment };
-            let mut desk = shop(issue_on, german_tax(is_gross));
+            let changes_rates = pays_later && has_ledger && steps.len().is_multiple_of(2);
+            let mut desk = shop(issue_on, tax_table(is_gross, changes_rates));
             desk.harness.active_version = if has_ledger { crate::VERSIONS.most } else { 9 };
             sell(&mut desk, "SPOON", 333, None);
             sell(&mut desk, "COURSE", 2501, Some("exempt"));
@@ -269,6 +288,9 @@ fn invoices_minus_credit_notes_equal_the_money_kept() {
             if !pays_later {
                 desk.pay(first);
             }
+            if changes_rates {
+                desk.harness.pass_millis(1_000);
+            }
             let mut known = Vec::new();
             let mut latest = first;
             for (choice, step) in steps {
@@ -281,6 +303,12 @@ fn invoices_minus_credit_notes_equal_the_money_kept() {
                     orders.iter().filter(|(id, order)| check_order(order, &desk.documents(**id), issue_on));
                 *seen.borrow_mut().entry(step.name()).or_default() +=
                     u32::from(compared.count() > 0 && is_accepted);
+                *seen.borrow_mut().entry("after a rate change").or_default() +=
+                    u32::from(is_accepted && is_rerated(&orders[&first]));
+                if is_rerated(&orders[&first]) {
+                    let rates = by_rate(&known, |_| true);
+                    assert!(rates.keys().all(|rate| [0, 50_000, 210_000].contains(rate)), "{rates:?}");
+                }
                 latest = orders.iter().max_by_key(|(_, order)| order.number).map_or(first, |(id, _)| *id);
             }
             Ok(())
@@ -289,7 +317,7 @@ fn invoices_minus_credit_notes_equal_the_money_kept() {
     result.unwrap_or_else(|failure| panic!("{failure}"));
     let seen = seen.into_inner();
     assert!(
-        seen.len() == 11 && seen.values().all(|count| *count >= 10),
+        seen.len() == 12 && seen.values().all(|count| *count >= 10),
         "some steps hardly happen: {seen:?}"
     );
 }

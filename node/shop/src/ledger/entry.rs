@@ -37,6 +37,7 @@ pub enum Reason {
     Payment,
     Refund,
     Dispute,
+    RateChange,
 }
 
 /// Money that has moved because of a payment, a refund or a dispute.

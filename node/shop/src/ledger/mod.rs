@@ -33,6 +33,6 @@ pub(crate) use derive::open;
 pub use entry::{Entry, Movement, Reason, balance, without_gift_cards};
 pub(crate) use goodwill::{agreed_sale, spread_goodwill, within};
 pub use posting::{Class, Posting, Subject, by_class, difference, post, total};
-pub(crate) use record::record;
+pub(crate) use record::{record, record_rate_change};
 pub use services::services;
 pub(crate) use standing::Standing;

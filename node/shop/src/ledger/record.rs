@@ -11,6 +11,7 @@ use crate::ledger::{
 };
 use crate::order::{self, Order, Status};
 use crate::payment;
+use crate::time::Timestamp;
 use crate::version::LEDGER_SINCE;
 
 /// `first_event` is the position of the first event that this change has emitted.
@@ -26,8 +27,7 @@ pub(crate) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first_event: usize) {
         }
         None => {}
         Some(sale) => {
-            let shipping = sale.postings.iter().filter(|posting| posting.subject == Subject::Shipping);
-            let shipping = Vec::from_iter(shipping.cloned());
+            let shipping = shipping_of(order, sale);
             let before = balance(&order.ledger);
             let changes = difference(&before, Standing::of(order).postings(order, &shipping, &before));
             let is_new_line = |posting: &Posting| {
@@ -50,6 +50,26 @@ pub(crate) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first_event: usize) {
     }
     let movements = money::unrecorded(order, ctx.now);
     order.ledger.extend(movements);
+}
+
+/// Appends the entry that moves a sale to the rates which its order has just got. Its total is 0.
+pub(crate) fn record_rate_change(order: &mut Order, at: Timestamp) {
+    if order.ledger.iter().all(|entry| entry.reason != Reason::Sale) {
+        return;
+    }
+    let shipping = shipping_parts(order, UntaxedShipping::InProportion);
+    let before = balance(&order.ledger);
+    // All goodwill is spread anew. If the unchanged rates kept theirs, they would also get a share of the rest.
+    let postings = difference(&before, Standing::of(order).postings(order, &shipping, &[]));
+    order.ledger.extend((!postings.is_empty()).then(|| Entry::of_sale(at, Reason::RateChange, postings)));
+}
+
+/// Returns the parts of the whole shipping charge. They are those of the sale, unless its rates have changed.
+fn shipping_of(order: &Order, sale: &Entry) -> Vec<Posting> {
+    if order.ledger.iter().any(|entry| entry.reason == Reason::RateChange) {
+        return shipping_parts(order, UntaxedShipping::InProportion);
+    }
+    sale.postings.iter().filter(|posting| posting.subject == Subject::Shipping).cloned().collect()
 }
 
 /// A command emits the event of its cause before those of its effects, such as a cancellation before its refund.

@@ -40,6 +40,7 @@ mod safeguards;
 pub mod scenario;
 mod size;
 mod status;
+mod tax_point;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]

@@ -12,12 +12,13 @@ use crate::ledger;
 use crate::metadata::{self, Holder};
 use crate::order::indexes::IndexEntries;
 use crate::order::model::MAX_HISTORY;
-use crate::order::{Order, Orders, Status, customer_units, gift_cards, guest_holds};
+use crate::order::{Order, Orders, Status, customer_units, gift_cards, guest_holds, tax_point};
 use crate::payment::{self, receivable};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::rejection::{Halt, Rejection};
 use crate::replay::refunds as old;
+use crate::time::Timestamp;
 use crate::version::{BALANCE_SINCE, PAYMENT_CORRECTIONS_SINCE, QUIET_UPDATES_SINCE};
 
 /// Stores a new order.
@@ -49,6 +50,7 @@ struct Loaded {
     /// The number of events that the command had emitted.
     events: usize,
     status: Status,
+    is_past_tax_point: bool,
     refunds: usize,
     share: customer_units::Share,
     entries: IndexEntries,
@@ -82,6 +84,7 @@ impl Draft {
             opens_account,
             events: ctx.events.len(),
             status: order.status,
+            is_past_tax_point: tax_point::reached_at(&order).is_some(),
             refunds: order.refunds.len(),
             share: customer_units::share(&order),
             entries,
@@ -107,6 +110,11 @@ impl Draft {
         gift_cards::reconcile(ctx, self.id, &self.order, self.before.gift_cards)?;
         payment::check_invariants(&self.order)?;
         ledger::record(ctx, &mut self.order, self.before.events);
+        // Downloads that wait for their payment are invoiced at once.
+        let invoiced_at = self.order.awaits_payment_to_deliver().then_some(ctx.now);
+        if let Some(at) = tax_point::reached_at(&self.order).or(invoiced_at) {
+            self.reach_tax_point(ctx, at)?;
+        }
         invoice::reconcile(ctx, self.id, &self.order)?;
         receivable::after_invoicing(ctx, self.id, &mut self.order)?;
         if ctx.first_seq() < ctx.next_seq() {
@@ -123,6 +131,14 @@ impl Draft {
             crate::withdrawal::refund_earlier_deliveries(ctx, &self.order)?;
         }
         Ok((self.id, self.order.into_response()))
+    }
+
+    /// Gives the order the tax rates of a time, unless it was paid, shipped or invoiced before this command.
+    pub(crate) fn reach_tax_point(&mut self, ctx: &Ctx<'_, '_>, at: Timestamp) -> Result<(), Halt> {
+        if !self.before.is_past_tax_point {
+            tax_point::apply_rates(ctx, self.id, &mut self.order, at)?;
+        }
+        Ok(())
     }
 
     /// Returns the unchanged order without personal data, for the response to a command that had nothing to

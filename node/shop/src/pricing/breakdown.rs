@@ -12,7 +12,7 @@ use crate::catalog::Slug;
 use crate::order::{Totals, totals};
 
 /// How a total was calculated. Amounts are in minor units. For an order, they are the amounts at the time it
-/// was placed, and include units that were canceled later.
+/// was placed, and include units that were canceled later. A change of a tax rate can move their tax.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Breakdown {
     /// Whether unit prices, subtotals and discounts include tax.

@@ -86,6 +86,7 @@ fn ledger() {
         event(shop::Event::Order(Event::Adjusted(adjusted))),
         value("Order with a ledger", &adjusted_order()),
         part("reasons of entries", &reasons),
+        part("reason of a rate change", &Reason::RateChange),
         part("reasons of refunds", &[RefundReason::PriceReduction, RefundReason::TaxCorrection]),
         value(
             "Order of a free test exchange",

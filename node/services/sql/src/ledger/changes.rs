@@ -71,6 +71,7 @@ pub(crate) fn changes<'a>(order: &Order, recorded: &'a [Entry]) -> Vec<Change<'a
             Reason::Sale
             | Reason::ItemsAdded
             | Reason::TaxCorrection
+            | Reason::RateChange
             | Reason::WriteOff
             | Reason::Payment => {
                 unpaid += total;

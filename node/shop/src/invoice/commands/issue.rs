@@ -27,6 +27,7 @@ impl Execute for IssueInvoice {
         let mut draft = Draft::load(ctx, self.order)?;
         // A dispute that was lost before active version 10 gets its entry now.
         ledger::record(ctx, &mut draft.order, 0);
+        draft.reach_tax_point(ctx, ctx.now)?;
         let order = &draft.order;
         let settings = invoicing(&*ctx.tx)?.settings;
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());

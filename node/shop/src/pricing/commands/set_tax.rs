@@ -8,7 +8,7 @@ use crate::pricing::tax::{Tax, TaxTable};
 use crate::pricing::{check_areas, rules};
 use crate::rejection::Halt;
 
-/// Replaces the tax table. Orders keep their tax.
+/// Replaces the tax table. Orders keep their tax, unless a scheduled rate begins before their tax point.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetTax {
     /// `None`: the shop charges no tax.

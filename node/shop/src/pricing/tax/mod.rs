@@ -12,6 +12,7 @@ pub(super) mod parcel;
 mod place;
 mod presets;
 pub mod problems;
+mod rate_change;
 mod system;
 pub mod transactions;
 
@@ -27,6 +28,7 @@ pub use model::{
 pub use outside::{ExternalTax, TaxRequest, Taxable};
 pub use place::vat_country;
 pub use presets::Preset;
+pub(crate) use rate_change::rerate;
 pub use system::TaxSystem;
 
 use self::amounts::Part;
