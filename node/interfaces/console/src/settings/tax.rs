@@ -12,6 +12,7 @@ use shop::storefront::storefront;
 use shop::{Code, Detail, detail};
 use shopnode_api_types::country::Country;
 use shopnode_api_types::from_value;
+use shopnode_api_types::pricing::{Bound, ShopZone};
 use shopnode_app::pricing::tax_categories::used_tax_categories;
 use shopnode_app::pricing::tax_table::put_tax_table;
 use shopnode_gateway::{Call, Problem};
@@ -93,6 +94,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 }
 
 pub async fn save(page: Page, form: Form) -> Response {
+    let zone = ShopZone::from(page.zone.clone());
     let saved = async {
         if is_saved(&form).await? {
             return Ok(done(&form.call.path, "saved"));
@@ -107,6 +109,9 @@ pub async fn save(page: Page, form: Form) -> Response {
             Some(current) => changed(&form, current)?,
             None => first(&form)?,
         };
+        if let Some(current) = &current {
+            table.rates.extend(scheduled(&form, current, &zone)?);
+        }
         fill(&form, &mut table, current.as_ref()).await?;
         if table.vat_id != current.and_then(|current| current.vat_id) {
             check_tax_id(&form, "vat_id", table.home.country())?;
@@ -116,6 +121,22 @@ pub async fn save(page: Page, form: Form) -> Response {
         Ok(done(&form.call.path, "saved"))
     };
     form.submit(saved, show(page)).await
+}
+
+/// Returns the successor of a rate, if the form asks for one. It is a copy, because a rate with another name would be charged as well.
+fn scheduled(form: &Form, current: &TaxTable, zone: &ShopZone) -> Result<Option<TaxRate>, Problem> {
+    if ["_replaced", "_next_percent", "_first_day"].into_iter().all(|field| form.text(field).is_empty()) {
+        return Ok(None);
+    }
+    let missing = |pointer: &str| Problem::at(Code::InvalidValue, pointer, detail!("fill in this field"));
+    let position = form.text("_replaced").parse::<usize>().ok();
+    let replaced = position.and_then(|at| current.rates.get(at)).ok_or_else(|| missing("/_replaced"))?;
+    let percent = form
+        .text("_next_percent")
+        .parse()
+        .map_err(|detail: Detail| Problem::at(Code::InvalidValue, "/_next_percent", detail))?;
+    let first_day = form.text("_first_day").parse().map_err(|_| missing("/_first_day"))?;
+    Ok(Some(TaxRate { percent, from: Some(zone.bound_of(first_day, Bound::Start)), ..replaced.clone() }))
 }
 
 fn home(form: &Form) -> Result<Area, Problem> {
