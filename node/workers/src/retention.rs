@@ -20,6 +20,7 @@ use shop::ids::CartId;
 use shop::import::{self, TrimImports};
 use shop::invoice::{EraseBuyers, InvoicesToErase, SetUtcOffsets};
 use shop::lease::Fence;
+use shop::order::retention::Listed;
 use shop::order::{
     AnonymizeOrders, IndexGuestOrders, ListOldOrders, OpenLedgers, guest_orders_are_indexed,
     ledgers_are_opened, retention,
@@ -30,7 +31,7 @@ use shop::sms::{self, TrimMessages};
 use shop::user::{TrimAccounts, accounts_need_trimming};
 use shop::version::INVOICES_SINCE;
 use shop::withdrawal::{self, TrimWithdrawals};
-use shop::{Command, Outcome};
+use shop::{Command, Outcome, Rejection};
 use shopnode_api_types::invoice::renewed_offsets;
 use shopnode_base::throttle::LONGEST_REST;
 use storage::{Read, Span};
@@ -70,7 +71,7 @@ enum Stage {
     Notices,
     Events,
     OldOrders,
-    Anonymize,
+    Anonymize { after: Option<Listed> },
 }
 
 impl Stage {
@@ -97,7 +98,7 @@ impl Stage {
                 | (Stage::Buyers, Stage::Buyers)
                 | (Stage::Notices, Stage::Notices)
                 | (Stage::OldOrders, Stage::OldOrders)
-                | (Stage::Anonymize, Stage::Anonymize)
+                | (Stage::Anonymize { .. }, Stage::Anonymize { .. })
         )
     }
 }
@@ -269,27 +270,42 @@ impl Retention {
             Stage::OldOrders => {
                 let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
                 if !context.read(move |view| retention::has_unread(view, time)).await? {
-                    return Ok(Some(Stage::Anonymize));
+                    return Ok(Some(Stage::Anonymize { after: None }));
                 }
                 context.submit(ListOldOrders { fence }, None).await?;
                 Some(Stage::OldOrders)
             }
-            Stage::Anonymize => {
+            Stage::Anonymize { after } => {
                 let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
-                if !context.read(move |view| retention::has_due(view, time)).await? {
-                    return Ok(None);
-                }
-                match context.submit_and_see(AnonymizeOrders {}, None).await {
-                    Ok(_) => Some(Stage::Anonymize),
-                    // A retry of this stage would keep the sweep from all others.
-                    Err(WorkerError::Refused(rejection)) => {
-                        error!(code = %rejection.code, detail = %rejection.detail, "cannot anonymize old orders");
-                        None
-                    }
-                    Err(other) => return Err(other),
-                }
+                let due = context.read(move |view| retention::due(view, time, after)).await?;
+                let Some(&last) = due.last() else { return Ok(None) };
+                anonymize(context, due).await?;
+                Some(Stage::Anonymize { after: Some(last) })
             }
         })
+    }
+}
+
+/// Anonymizes orders together, or else one by one, so that a rejected order holds up no other.
+async fn anonymize(context: &WorkerContext, orders: Vec<Listed>) -> Result<(), WorkerError> {
+    if try_submit(context, AnonymizeOrders { orders: orders.clone() }.into()).await?.is_ok() {
+        return Ok(());
+    }
+    for listed in orders {
+        if let Err(rejection) = try_submit(context, AnonymizeOrders { orders: vec![listed] }.into()).await? {
+            let (_, _, order) = listed;
+            error!(%order, code = %rejection.code, detail = %rejection.detail, "cannot anonymize an old order");
+        }
+    }
+    Ok(())
+}
+
+/// Returns a rejection as a result. As an error, it would make the sweep repeat its stage for ever.
+async fn try_submit(context: &WorkerContext, command: Command) -> Result<Result<(), Rejection>, WorkerError> {
+    match context.submit(command, None).await {
+        Ok(_) => Ok(Ok(())),
+        Err(WorkerError::Refused(rejection)) => Ok(Err(rejection)),
+        Err(other) => Err(other),
     }
 }
 

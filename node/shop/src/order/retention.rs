@@ -16,6 +16,11 @@ use crate::tables::Present;
 use crate::time::Timestamp;
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+/// The maximum number of orders that one command anonymizes.
+const MAX_DUE: usize = 50;
+
+/// A key of [`OrdersToAnonymize`].
+pub type Listed = (u8, Timestamp, OrderId);
 
 table!(
     /// The last order that each rule has read.
@@ -104,7 +109,7 @@ impl Period {
     }
 
     /// Returns the listed orders whose period may be over.
-    pub fn due(self) -> Span<OrdersToAnonymize> {
+    fn due(self) -> Span<OrdersToAnonymize> {
         let rule = self.rule.key();
         Span::<OrdersToAnonymize>::prefix(&rule).until(&(rule, self.cutoff, OrderId([0; 16])))
     }
@@ -146,14 +151,21 @@ pub fn has_unread(read: &dyn ReadBytes, now: Timestamp) -> Result<bool, Fault> {
     Ok(false)
 }
 
-/// Returns whether [`AnonymizeOrders`](super::AnonymizeOrders) has work.
-pub fn has_due(read: &dyn ReadBytes, now: Timestamp) -> Result<bool, Fault> {
+/// Returns the next orders for [`AnonymizeOrders`](super::AnonymizeOrders). Only rejected ones are still listed before `after`.
+pub fn due(read: &dyn ReadBytes, now: Timestamp, after: Option<Listed>) -> Result<Vec<Listed>, Fault> {
+    let mut found = Vec::new();
     for period in Period::all(read, now)? {
-        if read.scan(period.due()).next().transpose()?.is_some() {
-            return Ok(true);
+        for entry in read.scan(period.due()) {
+            let (listed, _) = entry?;
+            if Some(listed) > after {
+                found.push(listed);
+            }
+            if found.len() == MAX_DUE {
+                return Ok(found);
+            }
         }
     }
-    Ok(false)
+    Ok(found)
 }
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
 //! From active version 12, old orders are anonymized.
 
+use shop::Timestamp;
 use shop::actor::Caller;
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
-use shop::order::{AnonymizeOrders, CancelOrder, ListOldOrders, queries};
+use shop::order::{AnonymizeOrders, CancelOrder, ListOldOrders, queries, retention};
 use shop::settings::{Settings, UpdateSettings};
 
 use crate::Entry;
@@ -18,7 +19,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(CancelOrder { order: canceled, caller: Caller::Staff });
     let pending = placed(player.play(place, Dedupe::Request));
     for to in 8..=12 {
-        player.refused(AnonymizeOrders {}, "level_too_low");
+        player.refused(AnonymizeOrders { orders: Vec::new() }, "level_too_low");
         player.ok(RaiseActiveVersion { to, program: "0.6.0".into() });
     }
     let settings = Settings {
@@ -30,7 +31,9 @@ pub fn play() -> Vec<Entry> {
     for _ in 0..2 {
         player.now_ms += 100 * DAY_MILLIS;
         player.ok(ListOldOrders { fence: fence() });
-        player.ok(AnonymizeOrders {});
+        let now = Timestamp::from_millis(player.now_ms);
+        let orders = retention::due(&player.view(), now, None).expect("the table");
+        player.ok(AnonymizeOrders { orders });
     }
     let is_erased = |id| queries::get(&player.view(), id).expect("the table").expect("it").personal.is_none();
     assert_eq!([canceled, pending].map(is_erased), [true, false]);

@@ -14,8 +14,8 @@ use shop::email::{Delivery, Enqueue, Item, Kind, Notifications, QUEUE as MAILS, 
 use shop::idempotency::{Replies, RepliesByEpoch};
 use shop::ids::{CartId, OrderId, RequestId};
 use shop::inventory::CreateLocation;
-use shop::lease::{Fence, TakeLease, lease};
 use shop::invoice::SetUtcOffsets;
+use shop::lease::{Fence, TakeLease, lease};
 use shop::order::{self, CancelOrder, GuestOrders, guest_orders_are_indexed};
 use shop::payment::{self, PaymentsByState, State};
 use shop::settings::{Settings, UpdateSettings};
@@ -224,11 +224,8 @@ async fn place(replica: &Replica) -> OrderId {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn orders_from_before_the_index_are_added_to_it_when_the_version_is_raised() {
-    let cluster = Cluster::over_quic(1).await;
-    let replica = cluster.replica(1).clone();
-    run(&replica, CreateLocation { name: "Main".into() }).await;
+async fn open_shop(replica: &Replica) {
+    run(replica, CreateLocation { name: "Main".into() }).await;
     let variant = VariantContent {
         sku: "TEA-1".parse().unwrap(),
         options: Vec::new(),
@@ -250,7 +247,47 @@ async fn orders_from_before_the_index_are_added_to_it_when_the_version_is_raised
         images: Vec::new(),
         details: Default::default(),
     };
-    run(&replica, CreateProduct { content }).await;
+    run(replica, CreateProduct { content }).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_old_unpaid_order_is_anonymized_and_a_young_one_is_not() {
+    let mut cluster = Cluster::over_quic(1).await;
+    let replica = cluster.replica(1).clone();
+    for to in FIRST_VERSION + 1..=VERSIONS.most {
+        run(&replica, RaiseActiveVersion { to, program: "test".into() }).await;
+    }
+    open_shop(&replica).await;
+    let settings = Settings { anonymize_unpaid_after_days: Some(30), ..Settings::default() };
+    run(&replica, UpdateSettings { if_revision: None, settings }).await;
+    let old = place(&replica).await;
+    run(&replica, CancelOrder { order: old, caller: Caller::Staff }).await;
+    let young = place(&replica).await;
+    drop(replica);
+
+    cluster.stop(1).await;
+    cluster.restart_with_clock(1, AWAY_MILLIS).await;
+    let replica = cluster.replica(1).clone();
+    replica.ready(LIMIT).await.unwrap();
+    run(&replica, CancelOrder { order: young, caller: Caller::Staff }).await;
+    let has_buyer = |id: OrderId| {
+        let order = order::queries::get(&replica.store.view().in_scope(STORE), id).unwrap();
+        order.unwrap().personal.is_some()
+    };
+    let (stop, supervisor) = start(&cluster, &replica);
+    until("the old order keeps its buyer", || !has_buyer(old)).await;
+    stop.cancel();
+    supervisor.await.unwrap();
+    assert!(has_buyer(young));
+    drop(replica);
+    cluster.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn orders_from_before_the_index_are_added_to_it_when_the_version_is_raised() {
+    let cluster = Cluster::over_quic(1).await;
+    let replica = cluster.replica(1).clone();
+    open_shop(&replica).await;
     // More orders than one step indexes.
     for _ in 0..INDEXED_PER_STEP {
         place(&replica).await;

@@ -4,24 +4,27 @@ use storage::Read;
 use super::erase::erase;
 use crate::command::Execute;
 use crate::order::Orders;
-use crate::order::retention::{OrdersToAnonymize, Period, period_start};
+use crate::order::retention::{Listed, OrdersToAnonymize, Period, period_start};
 use crate::tables::Present;
 use crate::{Ctx, Halt, Outcome};
-
-/// The maximum number of orders of one command, for each rule.
-const MAX_ORDERS: usize = 50;
 
 /// Erases the personal data of listed orders whose [retention period](crate::order::retention) is over. An order that has
 /// changed since it was listed, or is not finished, is listed for a later time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AnonymizeOrders {}
+pub struct AnonymizeOrders {
+    /// From [`due`](crate::order::retention::due). The command names them, so that one that is rejected can be left out.
+    pub orders: Vec<Listed>,
+}
 
 impl Execute for AnonymizeOrders {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         for period in Period::all(&*ctx.tx, ctx.now)? {
-            let due = ctx.tx.scan(period.due()).take(MAX_ORDERS).collect::<Result<Vec<_>, _>>()?;
-            for ((rule, listed_for, id), _) in due {
-                ctx.tx.delete::<OrdersToAnonymize>(&(rule, listed_for, id))?;
+            for &(rule, listed_for, id) in &self.orders {
+                if rule != period.rule.key()
+                    || !ctx.tx.delete::<OrdersToAnonymize>(&(rule, listed_for, id))?
+                {
+                    continue;
+                }
                 let Some(order) = ctx.tx.get::<Orders>(&id)?.filter(|order| period.rule.covers(order)) else {
                     continue;
                 };

@@ -1,4 +1,4 @@
-use super::{DAY_MILLIS, has_due, has_unread};
+use super::{DAY_MILLIS, Listed, due, has_unread};
 use crate::actor::Caller;
 use crate::ids::OrderId;
 use crate::order::testing::{Desk, fence, lines};
@@ -30,6 +30,10 @@ fn paid(desk: &mut Desk) -> OrderId {
     order
 }
 
+fn due_after(desk: &Desk, after: Option<Listed>) -> Vec<Listed> {
+    due(&desk.harness.view(), desk.harness.now(), after).unwrap()
+}
+
 /// Lets days pass, and does what the worker does. Returns the number of commands.
 fn sweep_after(desk: &mut Desk, days: u64) -> usize {
     desk.harness.pass_millis(days * DAY_MILLIS);
@@ -37,8 +41,9 @@ fn sweep_after(desk: &mut Desk, days: u64) -> usize {
     while has_unread(&desk.harness.view(), desk.harness.now()).unwrap() {
         desk.harness.ok(ListOldOrders { fence: fence() });
     }
-    while has_due(&desk.harness.view(), desk.harness.now()).unwrap() {
-        desk.harness.ok(AnonymizeOrders {});
+    while !due_after(desk, None).is_empty() {
+        let orders = due_after(desk, None);
+        desk.harness.ok(AnonymizeOrders { orders });
     }
     desk.harness.log.len() - before
 }
@@ -53,7 +58,8 @@ fn nothing_is_anonymized_without_a_period() {
     let order = canceled(&mut desk);
     assert_eq!(sweep_after(&mut desk, 4_000), 0);
     desk.harness.ok(ListOldOrders { fence: fence() });
-    desk.harness.ok(AnonymizeOrders {});
+    let orders = vec![(0, desk.order(order).updated_at, order)];
+    desk.harness.ok(AnonymizeOrders { orders });
     assert!(!is_erased(&desk, order));
 }
 
@@ -87,8 +93,10 @@ fn a_longer_period_also_holds_for_listed_orders() {
     let order = canceled(&mut desk);
     desk.harness.pass_millis(31 * DAY_MILLIS);
     desk.harness.ok(ListOldOrders { fence: fence() });
+    let orders = due_after(&desk, None);
+    assert_eq!(orders.len(), 1);
     set_periods(&mut desk, Some(90), None);
-    desk.harness.ok(AnonymizeOrders {});
+    desk.harness.ok(AnonymizeOrders { orders });
     assert!(!is_erased(&desk, order));
     sweep_after(&mut desk, 60);
     assert!(is_erased(&desk, order));
@@ -100,4 +108,18 @@ fn many_orders_take_several_commands() {
     let orders = Vec::from_iter((0..51).map(|_| canceled(&mut desk)));
     assert_eq!(sweep_after(&mut desk, 31), 3);
     assert!(orders.iter().all(|order| is_erased(&desk, *order)));
+}
+
+#[test]
+fn an_order_that_is_left_out_holds_up_no_other() {
+    let mut desk = shop(Some(30), None);
+    let first = canceled(&mut desk);
+    let second = canceled(&mut desk);
+    desk.harness.pass_millis(31 * DAY_MILLIS);
+    desk.harness.ok(ListOldOrders { fence: fence() });
+    let left_out = due_after(&desk, None)[0];
+    let orders = due_after(&desk, Some(left_out));
+    desk.harness.ok(AnonymizeOrders { orders });
+    assert_eq!([first, second].map(|order| is_erased(&desk, order)), [false, true]);
+    assert_eq!(due_after(&desk, None), [left_out], "the next sweep tries it again");
 }
