@@ -56,7 +56,9 @@ impl Rule {
     pub fn covers(self, order: &Order) -> bool {
         let is_covered = match self {
             Self::Unpaid => {
-                order.captured() == 0 && !order.any_shipped() && order.status != Status::Completed
+                let has_moved_money = order.captured() > 0 || order.disputes().next().is_some();
+                let has_shipped = order.any_shipped() || !order.fulfilments.is_empty();
+                !has_moved_money && !has_shipped && order.status != Status::Completed
             }
             Self::All => true,
         };

@@ -2,7 +2,7 @@ use super::{DAY_MILLIS, Listed, due, has_unread};
 use crate::actor::Caller;
 use crate::ids::OrderId;
 use crate::order::testing::{Desk, fence, lines};
-use crate::order::{AnonymizeOrders, CancelOrder, FulfilOrder, ListOldOrders};
+use crate::order::{AnonymizeOrders, CancelOrder, FulfilOrder, Fulfilment, ListOldOrders, Orders};
 
 fn shop(unpaid_days: Option<u32>, all_days: Option<u32>) -> Desk {
     let mut desk = Desk::new();
@@ -122,4 +122,26 @@ fn an_order_that_is_left_out_holds_up_no_other() {
     desk.harness.ok(AnonymizeOrders { orders });
     assert_eq!([first, second].map(|order| is_erased(&desk, order)), [false, true]);
     assert_eq!(due_after(&desk, None), [left_out], "the next sweep tries it again");
+}
+
+#[test]
+fn an_order_that_may_be_paid_or_had_money_or_a_parcel_is_not_unpaid() {
+    let mut desk = shop(Some(30), None);
+    let waiting = desk.place(lines(&[("CUP-1", 1)]));
+    let refunded = paid(&mut desk);
+    desk.harness.ok(CancelOrder { order: refunded, caller: Caller::Staff });
+    let with_parcel = canceled(&mut desk);
+    let mut order = desk.order(with_parcel);
+    let shipped_at = order.created_at;
+    order.fulfilments.push(Fulfilment {
+        lines: vec![(0, 1)],
+        tracking: None,
+        shipped_at,
+        delivered_at: None,
+    });
+    desk.write::<Orders>(&with_parcel, &order);
+    for _ in 0..2 {
+        sweep_after(&mut desk, 400);
+    }
+    assert_eq!([waiting, refunded, with_parcel].map(|order| is_erased(&desk, order)), [false; 3]);
 }
