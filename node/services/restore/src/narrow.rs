@@ -20,6 +20,8 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
     Ok(match command {
         // The restore follows the pages of an erasure by itself.
         Command::User(User::EraseCustomer(erase)) if erase.orders_after.is_some() => None,
+        // The sweep of the restored shop decides again, by its own orders and periods.
+        Command::Order(order::Command::AnonymizeOrders(_)) => None,
         Command::User(User::UpdateCustomer(update)) => {
             state.get::<user::Customers>(&update.id)?.and_then(|customer| of_customer(update, customer))
         }

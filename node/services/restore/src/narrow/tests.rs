@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use shop::ids::{StaffId, WebhookId};
 use shop::providers::{self, MailSecurity, MailServer, SetMailServer, SetStripe};
+use shop::settings::{Settings, SettingsTable, UpdateSettings};
 use shop::storefront::{Access, Storefront, StorefrontSettings, StorefrontTable, UpdateStorefront};
 use shop::user::Scopes;
 use shop::webhook::{self, RotateWebhookSecret, UpdateWebhook};
@@ -280,4 +281,16 @@ fn what_was_given_back_is_not_taken_again() {
             state.check(command, None);
         }
     }
+}
+
+#[test]
+fn a_restore_anonymizes_no_sooner_than_either_period() {
+    let with = |days| Settings { anonymize_unpaid_after_days: days, ..Settings::default() };
+    let update = |days| UpdateSettings { if_revision: None, settings: with(days) };
+    let state = State::empty().with::<SettingsTable>((), with(Some(90)));
+    state.check(update(Some(30)), None);
+    state.check(update(Some(365)), Some(update(Some(365))));
+    state.check(update(None), Some(update(None)));
+    State::empty().check(update(Some(30)), None);
+    state.check(shop::order::AnonymizeOrders { orders: Vec::new() }, None);
 }

@@ -17,14 +17,15 @@ impl Revocable for Settings {
         decide! {
             let Self {
                 hidden_from_public, wholesale_groups, manual_payments, manual_payments_for, manual_payment_groups,
-                offline_methods, payment_instructions
+                offline_methods, payment_instructions, anonymize_unpaid_after_days, anonymize_all_after_days
             } = later;
             discard: store_name, currency, hold_minutes, payment_deadline_minutes, automatic_capture, cart_days,
                 event_days, updated_at, revision, manual_payment_days, time_zone,
                 search_synonyms, guest_hold_percent, guest_hold_units, guest_hold_exempt_units,
-                country, weight_unit, skipped_setup_steps, checkout_fields,
-                anonymize_unpaid_after_days, anonymize_all_after_days
+                country, weight_unit, skipped_setup_steps, checkout_fields
         }
+        keep_longer(&mut self.anonymize_unpaid_after_days, *anonymize_unpaid_after_days);
+        keep_longer(&mut self.anonymize_all_after_days, *anonymize_all_after_days);
         match (self.hidden_from_public, hidden_from_public) {
             (_, Hidden::Nothing) => {}
             // Everybody saw everything, so these groups gain nothing.
@@ -49,6 +50,11 @@ impl Revocable for Settings {
             self.manual_payments = false;
         }
     }
+}
+
+/// A period that was extended or unset later must not come back, because it would erase at once. `None` is for ever.
+fn keep_longer(days: &mut Option<u32>, later: Option<u32>) {
+    *days = days.zip(later).map(|(days, later)| days.max(later));
 }
 
 /// Offers a method only where both versions do. Returns false if that is nowhere, or if its money went elsewhere later.
