@@ -1,6 +1,6 @@
 //! Deletes records whose retention period has ended: stored idempotent responses, abandoned carts, finished
 //! notifications and text messages, ended sessions and codes, old entries of the audit trail, expired imports and notices, the erased
-//! buyers of old invoices, and events that every worker has read. Last, it anonymizes old orders.
+//! buyers of old invoices, and events that every worker has read. Last, it anonymizes old orders and deletes old drafts.
 //! Before that, it completes the indexes of failed refunds and of guests' orders for orders older than
 //! the indexes, and opens the ledgers of older orders. It also renews the offsets of the shop's time zone, whose rules
 //! a release may have changed.
@@ -22,7 +22,7 @@ use shop::invoice::{EraseBuyers, InvoicesToErase, SetUtcOffsets};
 use shop::lease::Fence;
 use shop::order::retention::Listed;
 use shop::order::{
-    AnonymizeOrders, IndexGuestOrders, ListOldOrders, OpenLedgers, guest_orders_are_indexed,
+    AnonymizeOrders, DeleteDraft, IndexGuestOrders, ListOldOrders, OpenLedgers, guest_orders_are_indexed,
     ledgers_are_opened, retention,
 };
 use shop::outbox::cursor;
@@ -49,6 +49,8 @@ const PAUSE: Duration = Duration::from_secs(600);
 const LOG_TIME_BEHIND_MILLIS: u64 = 60 * 1_000;
 /// Orders that are read for an index in one step.
 const INDEXED_PER_STEP: u32 = 150;
+/// Each takes a command.
+const DRAFTS_PER_SWEEP: usize = 50;
 
 /// The position of a sweep.
 #[derive(Debug, Clone, Copy)]
@@ -72,6 +74,7 @@ enum Stage {
     Events,
     OldOrders,
     Anonymize { after: Option<Listed> },
+    Drafts,
 }
 
 impl Stage {
@@ -278,9 +281,18 @@ impl Retention {
             Stage::Anonymize { after } => {
                 let time = now.minus_millis(LOG_TIME_BEHIND_MILLIS);
                 let due = context.read(move |view| retention::due(view, time, after)).await?;
-                let Some(&last) = due.last() else { return Ok(None) };
+                let Some(&last) = due.last() else { return Ok(Some(Stage::Drafts)) };
                 anonymize(context, due).await?;
                 Some(Stage::Anonymize { after: Some(last) })
+            }
+            Stage::Drafts => {
+                let old = context.read(move |view| retention::old_drafts(view, now)).await?;
+                for (id, revision) in old.into_iter().take(DRAFTS_PER_SWEEP) {
+                    // A draft that was changed or placed meanwhile is rejected, and rightly stays.
+                    let _ =
+                        try_submit(context, DeleteDraft { id, if_revision: Some(revision) }.into()).await?;
+                }
+                None
             }
         })
     }

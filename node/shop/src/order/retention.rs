@@ -6,8 +6,9 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Span};
 
-use crate::ids::OrderId;
+use crate::ids::{DraftId, OrderId};
 use crate::invoice::WaitingInvoices;
+use crate::order::drafts::{DraftContent, Drafts, MAX_DRAFTS};
 use crate::order::{Order, Orders, Status};
 use crate::payment;
 use crate::settings::settings;
@@ -18,6 +19,8 @@ use crate::time::Timestamp;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 /// The maximum number of orders that one command anonymizes.
 const MAX_DUE: usize = 50;
+/// A draft can be an offer that is still open, so it stays this long under any period.
+const MIN_DRAFT_MILLIS: u64 = 365 * DAY_MILLIS;
 
 /// A key of [`OrdersToAnonymize`].
 pub type Listed = (u8, Timestamp, OrderId);
@@ -168,6 +171,31 @@ pub fn due(read: &dyn ReadBytes, now: Timestamp, after: Option<Listed>) -> Resul
         }
     }
     Ok(found)
+}
+
+/// Returns the drafts with a buyer that have outlasted a period, and their revisions.
+pub fn old_drafts(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<(DraftId, u64)>, Fault> {
+    let Some(cutoff) = Period::all(read, now)?.iter().map(|period| period.cutoff).max() else {
+        return Ok(Vec::new());
+    };
+    let cutoff = cutoff.min(now.minus_millis(MIN_DRAFT_MILLIS));
+    let mut found = Vec::new();
+    for entry in read.scan::<Drafts>(Span::all()).take(MAX_DRAFTS) {
+        let (id, draft) = entry?;
+        if draft.updated_at < cutoff && has_buyer(&draft.content) {
+            found.push((id, draft.revision));
+        }
+    }
+    Ok(found)
+}
+
+fn has_buyer(draft: &DraftContent) -> bool {
+    let personal = draft.personal.reveal();
+    draft.customer.is_some()
+        || !personal.email.is_empty()
+        || personal.phone.is_some()
+        || personal.shipping_address.is_some()
+        || personal.billing_address.is_some()
 }
 
 #[cfg(test)]

@@ -176,3 +176,22 @@ fn erasing_a_customer_deletes_their_drafts() {
     let again = SaveDraft { id: None, if_revision: None, content: Box::new(own) };
     assert_eq!(desk.harness.refused(again).code, Code::NotFound);
 }
+
+#[test]
+fn a_draft_with_a_buyer_is_old_after_a_period_and_a_year() {
+    let mut desk = desk();
+    let mut without_buyer = content();
+    without_buyer.personal.0.email.clear();
+    without_buyer.personal.0.shipping_address = None;
+    for content in [content(), without_buyer] {
+        desk.harness.ok(SaveDraft { id: None, if_revision: None, content: Box::new(content) });
+    }
+    for (period, days, expected) in
+        [(None, 4_000, 0), (Some(90), 364, 0), (Some(90), 366, 1), (Some(730), 729, 0), (Some(730), 731, 1)]
+    {
+        desk.settings(|settings| settings.anonymize_unpaid_after_days = period);
+        let now = desk.harness.now().plus_millis(days * DAY_MILLIS);
+        let old = order::retention::old_drafts(&desk.harness.view(), now).unwrap();
+        assert_eq!(old.len(), expected, "{period:?} after {days} days");
+    }
+}
