@@ -182,7 +182,7 @@ pub async fn convert_prices(call: &Call, input: &ConversionInput) -> Result<Conv
     loop {
         let found = products(call, after).await?;
         let commands = found.items.into_iter().filter_map(|(id, product)| {
-            let content = conversion.product(product.content())?;
+            let content = conversion.product(product.content(), call.app.health.shop_time())?;
             Some(Command::from(UpdateProduct { id, if_revision: product.revision, content }))
         });
         let commands = Vec::from_iter(commands);

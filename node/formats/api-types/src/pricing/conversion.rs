@@ -5,10 +5,10 @@ use shop::catalog::{Content, MAX_PRICE_RULES, MAX_PRICES, Slug};
 use shop::ids::ProductId;
 use shop::invoice::ExchangeRate;
 use shop::money::MAX_AMOUNT_MINOR;
-use shop::pricing::PriceRule;
 use shop::pricing::promotion::Promotion;
 use shop::pricing::shipping::{ShippingBasis, ShippingMethod, ShippingTable};
-use shop::{Currency, Money, Rejection, detail};
+use shop::pricing::{PriceRule, drop_ended_rules};
+use shop::{Currency, Money, Rejection, Timestamp, detail};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Checks, Cursor};
@@ -123,7 +123,7 @@ impl Conversion {
     }
 
     /// A variant that gets a price also gets its compare-at price and its price rules.
-    pub fn product(&self, mut content: Content) -> Option<Content> {
+    pub fn product(&self, mut content: Content, now: Timestamp) -> Option<Content> {
         let mut is_changed = false;
         for variant in &mut content.variants {
             if self.add(&mut variant.prices) {
@@ -135,6 +135,7 @@ impl Conversion {
                 let copies = Vec::from_iter(rules.iter().filter_map(copy));
                 rules.extend(copies);
                 rules.sort_by(|a, b| a.list.cmp(&b.list));
+                drop_ended_rules(rules, now);
                 if rules.len() > MAX_PRICE_RULES {
                     return None;
                 }
@@ -186,7 +187,10 @@ pub fn unpriced_methods(table: &ShippingTable, currency: Currency) -> impl Itera
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use shop::{Currency, Money};
+    use shop::catalog::MAX_PRICE_RULES;
+    use shop::catalog::fixtures::with_variants;
+    use shop::pricing::PriceRule;
+    use shop::{Currency, Money, Timestamp};
 
     use super::{Conversion, ConversionInput};
     use crate::from_value;
@@ -227,5 +231,26 @@ mod tests {
             ["2000=5.00 EUR", "2000=5.00 EUR", "2000=10.00 USD", "4000=10.00 USD"]
         );
         assert_eq!(into("USD", "3").shipping(table), None);
+    }
+
+    #[test]
+    fn ended_rules_leave_room_for_converted_ones() {
+        let end = Timestamp::from_millis(1_000);
+        let price = Money::new(500, Currency::EUR);
+        let rule = PriceRule {
+            price,
+            list: "sale".parse().unwrap(),
+            from: None,
+            until: Some(end),
+            min_quantity: None,
+            group: None,
+            areas: Vec::new(),
+        };
+        let mut content = with_variants(1);
+        content.variants[0].prices = vec![price];
+        content.variants[0].details.price_rules = vec![rule; MAX_PRICE_RULES];
+        let conversion = into("USD", "2");
+        assert!(conversion.product(content.clone(), end.minus_millis(1)).is_none());
+        assert_eq!(conversion.product(content, end).unwrap().variants[0].prices.len(), 2);
     }
 }
