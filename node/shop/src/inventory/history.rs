@@ -83,8 +83,8 @@ mod tests {
     use storage::{Read, Span, Value};
 
     use super::{PastMovements, list};
-    use crate::broker::{CreateTopic, TrimEvents};
-    use crate::inventory::{AdjustStock, Stock};
+    use crate::broker::{CreateTopic, Outcome, TrimEvents};
+    use crate::inventory::{AdjustStock, ChangeStock, Stock, StockEdit};
     use crate::order::FulfilOrder;
     use crate::order::testing::{Desk, fence, lines, sku};
     use crate::pagination::each;
@@ -113,5 +113,30 @@ mod tests {
         let mut kept = view.scan::<PastMovements>(Span::all()).map(|entry| entry.unwrap().1);
         let shipped = kept.find(|record| record.order_id.is_some()).unwrap();
         assert_eq!(shipped.encode().unwrap().len(), 37);
+    }
+
+    #[test]
+    fn a_large_batch_is_kept_whole_by_several_trims() {
+        let mut desk = Desk::new();
+        desk.harness.active_version = 12;
+        let add = StockEdit::Adjust(AdjustStock { sku: sku("CUP-1"), location: None, by: 1, reason: None });
+        desk.harness.ok(ChangeStock { changes: vec![add; 1_000] });
+        desk.harness.ok(CreateTopic { name: "later".into(), partitions: 1, retention_days: None });
+        desk.harness.pass_millis(31 * 24 * 60 * 60 * 1_000);
+        let place = (sku("CUP-1"), desk.location);
+        // The small batches, 900 movements, the other 100, and the batch itself.
+        for expected in [true, true, true, false] {
+            let outcome = desk.harness.ok(TrimEvents { fence: fence(), below: u64::MAX });
+            assert!(
+                matches!(outcome, crate::Outcome::Broker(Outcome::Trimmed { more, .. }) if more == expected)
+            );
+        }
+        let view = desk.harness.view();
+        let row = view.get::<Stock>(&place).unwrap().unwrap();
+        assert_eq!(row.opening.on_hand, 1_000);
+        let all =
+            each(|from: Option<u64>, limit| list(&view, &place, from.unwrap_or(row.last_movement), limit));
+        let levels = Vec::from_iter(all.map(|entry| entry.unwrap().1.after.on_hand));
+        assert_eq!(levels, Vec::from_iter((1..=1_000_i64).rev()));
     }
 }

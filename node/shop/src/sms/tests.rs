@@ -5,6 +5,7 @@ use storage::Read;
 
 use crate::ids::OrderId;
 use crate::lease::Fence;
+use crate::order::history::{OrderHistories, PastMessage};
 use crate::sms::{
     BeginMessages, Ended, EnqueueMessages, Finding, Item, Kind, MAX_BEGUN, Message, Messages,
     MessagesByStatus, MessagesDue, Outcome, QUEUE, ReportMessages, RetryMessage, State, Status, TrimMessages,
@@ -318,4 +319,19 @@ proptest! {
             assert_eq!(listed, wanted);
         }
     }
+}
+
+#[test]
+fn a_trimmed_message_stays_in_its_order_s_history() {
+    let mut harness = harness();
+    harness.active_version = 12;
+    harness.ok(enqueue(1, &[1]));
+    let (attempt, _) = begin(&mut harness, &[1]);
+    harness.ok(report(1, attempt, Finding::Sent));
+    let Message { kind, order, created_at, tries, state } =
+        harness.view().get::<Messages>(&1).unwrap().unwrap();
+    harness.ok(TrimMessages { fence: fence(1), seqs: vec![1], ended_before: later(MINUTE) });
+    assert!(status(&harness, 1).is_none());
+    let history = harness.view().get::<OrderHistories>(&order).unwrap().unwrap();
+    assert_eq!(history.texts, [PastMessage { seq: 1, kind, created_at, tries, state }]);
 }

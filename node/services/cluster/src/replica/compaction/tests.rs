@@ -220,6 +220,8 @@ async fn alone_it_gives_up_its_complete_log_for_an_erasure() {
     let proposer = &resources.replica.proposer;
     proposer.run(Actor::System, category("before-the-erasure")).await.unwrap();
     assert_eq!(super::old_log::close(&resources).await, None);
+    let log = cluster.directory(1).wal().join("log");
+    until("the command does not reach the log", || has_text(&log, "before-the-erasure")).await;
 
     let erase = shop::order::EraseOrders { orders: Vec::new() };
     proposer.run(Actor::System, erase.into()).await.unwrap();
@@ -232,6 +234,7 @@ async fn alone_it_gives_up_its_complete_log_for_an_erasure() {
         tokio::time::sleep(std::time::Duration::from_millis(20)).await;
     }
     assert!(resources.replica.host.status().purged_index >= last);
+    until("the log keeps the old commands", || !has_text(&log, "before-the-erasure")).await;
     cluster.close().await;
 }
 
