@@ -16,7 +16,7 @@ use crate::private::Private;
 use crate::settings::settings;
 use crate::time::Timestamp;
 use crate::user::Address;
-use crate::version::BILL_SINCE;
+use crate::version::{BILL_SINCE, RATE_CHANGES_SINCE};
 
 /// Returns the buyer, and the country of the delivery.
 pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<String>) {
@@ -96,10 +96,7 @@ pub(super) fn lines(
     let other_units =
         before.map_or(0, |known| known.units) - if kind == Kind::CreditNote { posting.units } else { 0 };
     let Some(units) = at_full_price(order, position, posting, other_units) else { return vec![whole] };
-    let converted =
-        order.pricing.as_deref().filter(|_| ctx.active_version >= BILL_SINCE).and_then(|pricing| {
-            converted_discount(pricing, pricing.lines.get(usize::from(position))?, whole.quantity)
-        });
+    let converted = billed_discount(ctx, order, position, whole.quantity);
     let as_billed = |line: Line| match converted {
         Some(discount) => Line { unit_price: None, discount, ..line },
         None => line,
@@ -132,6 +129,18 @@ pub(super) fn lines(
     } else {
         vec![as_billed(line(order, &units, groups)), difference]
     }
+}
+
+/// Returns the discount that the order's bill has for some units, if their price is no longer the one that was listed.
+fn billed_discount(ctx: &Ctx<'_, '_>, order: &Order, position: u16, units: u32) -> Option<i64> {
+    let pricing = order.pricing.as_deref().filter(|_| ctx.active_version >= BILL_SINCE)?;
+    let priced = pricing.lines.get(usize::from(position))?;
+    if pricing.prices_include_tax {
+        return converted_discount(pricing, priced, units);
+    }
+    let quantity = order.lines.get(usize::from(position))?.quantity;
+    let is_rerated = ctx.active_version >= RATE_CHANGES_SINCE && priced.tax_in_prices != 0;
+    is_rerated.then(|| priced.value(units.min(quantity), 0, quantity).discount)
 }
 
 /// Returns what the units of a posting cost when they were ordered, after discounts. `other_units` of the line come

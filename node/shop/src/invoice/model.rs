@@ -243,7 +243,7 @@ pub struct Line {
     /// 0 for shipping, for goodwill, and where only the price of an item changes.
     pub quantity: u32,
     /// The price of a unit as it was ordered, before discounts. `None` if the line has no quantity, or if the price
-    /// contained another tax than the buyer pays.
+    /// contained another tax than the buyer pays, or if a new tax rate has changed a net price.
     pub unit_price: Option<i64>,
     /// What `quantity × unit_price` is above the line's amount. Without a unit price, it is the discount on the order's
     /// bill, or 0 below active version 11.

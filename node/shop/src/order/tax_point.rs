@@ -140,6 +140,8 @@ mod tests {
 
         let bill = Bill::of_order(&desk.order(order));
         assert_eq!((bill.total, bill.subtotal - bill.discount + bill.shipping), (total, bill.net));
+        let mugs = desk.documents(order).remove(0).lines.remove(0);
+        assert_eq!((mugs.unit_price, mugs.discount, mugs.net), (None, 0, bill.subtotal));
         ship(&mut desk, order, &[]);
         desk.harness.ok(goodwill(order, None));
         let invoiced = format!("21% {}+{}", bill.net, bill.tax);
