@@ -85,6 +85,7 @@ mod storefront;
 mod stripe;
 mod subscriber_imports;
 mod subscribers;
+mod tax_points;
 mod tax_transactions;
 mod token_salt;
 mod traffic;
@@ -205,6 +206,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_webhook_headers", webhooks::play_headers),
     ("from7_token_salt", token_salt::play),
     ("from7_traffic", traffic::play),
+    ("from7_tax_points", tax_points::play),
     ("from7_balance", balance::play),
     ("from7_histories", histories::play),
     ("from7_retention", retention::play),

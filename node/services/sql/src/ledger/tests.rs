@@ -16,8 +16,10 @@ use shop::payment::{
     ClassifyRefund, DisputeStatus, Purpose, RefundClass, RefundItems, RefundOrder, RefundOrigin, RefundState,
     Report, is_to_send, still_owed,
 };
-use shop::pricing::tax::{TaxLine, TaxReason};
+use shop::pricing::SetTax;
+use shop::pricing::tax::{Tax, TaxLine, TaxRate, TaxReason};
 use shopnode_api_types::report::{SalesFigures, TaxBasis, TaxFigures};
+use storage::Read;
 
 use super::steps::{self, adjust, take_back};
 use super::{Entry, Ledger};
@@ -110,9 +112,14 @@ fn check(order: &Order) {
         assert_eq!(all.tax, order.totals.tax);
     }
     assert!((0..groups.len()).map(of_group).all(|figures| figures.net >= 0 && figures.tax >= 0));
-    if order.lines.iter().all(|line| order.priced_units(line) == line.quantity) {
+    let is_sale = |reason| matches!(reason, Reason::Sale | Reason::ItemsAdded | Reason::RateChange);
+    // A change of rates moves only what credits have left, while the breakdown has the full prices.
+    let mut since_credit =
+        order.ledger.iter().skip_while(|entry| entry.postings.is_empty() || is_sale(entry.reason));
+    let is_rerated_after_credit = since_credit.any(|entry| entry.reason == Reason::RateChange);
+    if !is_rerated_after_credit && order.lines.iter().all(|line| order.priced_units(line) == line.quantity) {
         let mut recorded = shop::ledger::entries(order).into_owned();
-        recorded.retain(|entry| matches!(entry.reason, Reason::Sale | Reason::ItemsAdded));
+        recorded.retain(|entry| is_sale(entry.reason));
         let sold = Ledger::of(order, &recorded).unwrap().entries;
         for (at, stored) in order.pricing.iter().flat_map(|pricing| &pricing.taxes).enumerate() {
             let figures = TaxFigures::of(sum(sold.iter().map(|entry| entry.taxes[at].values())));
@@ -204,82 +211,109 @@ const DISAGREEMENTS: &str = "SELECT count(*) FROM (SELECT 1 FROM (
     UNION ALL SELECT order_id, percent, -t.net, -t.tax FROM invoice_taxes t JOIN invoices ON id = invoice_id
 ) GROUP BY order_id, percent HAVING sum(net) != 0 OR sum(tax) != 0)";
 
+/// Plays one history for each of the oldest `versions` in a new shop, and counts in `seen` what has happened.
+async fn check_shop(seed: u64, versions: &[u32], prepare: fn(&mut Desk), seen: &mut BTreeMap<String, u32>) {
+    let mut bench = Bench::new();
+    let mut random = StdRng::seed_from_u64(seed);
+    let desk = &mut bench.desk;
+    let separates_tests = seed & 4 != 0;
+    open_shop(desk, seed & 1 != 0);
+    let issue_on = if seed & 2 == 0 { IssueOn::Payment } else { IssueOn::Shipment };
+    desk.issue_invoices(issue_on);
+    desk.harness.ok(settings(|it| {
+        it.issue_on = issue_on;
+        it.separate_test_orders = separates_tests;
+    }));
+    let mut money = 0;
+    for &oldest in versions {
+        prepare(desk);
+        for (id, order) in play(desk, &mut random, seed, oldest) {
+            // Whatever has not shipped is invoiced now, if anything is left of it.
+            _ = (order.status == Status::Open)
+                .then(|| desk.harness.run(IssueInvoice { order: id, replace: false }));
+            desk.harness.ok(EraseOrders { orders: vec![id] });
+            let order = desk.order(id);
+            let documents = desk.documents(id);
+            let _witness = Witness(seed, &order);
+            check_documents(&order, &documents);
+            let is_test = documents.first().map_or(separates_tests && order.is_test(), |first| first.is_test);
+            money += if is_test { 0 } else { held(&order) };
+            let reasons = order
+                .ledger
+                .iter()
+                .filter(|entry| entry.money.is_none())
+                .map(|entry| format!("{:?}", entry.reason));
+            let origins = order.refunds.iter().map(|refund| format!("{:?}", refund.origin));
+            let causes = order.refunds.iter().map(|refund| format!("{:?} {:?}", refund.cause, refund.state));
+            let marks = [
+                ("test", is_test),
+                ("withdrawal", order.has_withdrawal),
+                ("part payment", order.attempts.iter().any(|it| it.is_rest)),
+            ];
+            let marks = marks.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| name.to_owned());
+            reasons
+                .chain(origins)
+                .chain(causes)
+                .chain(marks)
+                .for_each(|name| *seen.entry(name).or_default() += 1);
+        }
+    }
+    let disagreements = bench.read(|db| {
+            let mismarked = "SELECT count(*) FROM order_taxes JOIN orders ON id = order_id WHERE is_test_order IS NOT is_test";
+            assert_eq!(db.query_one(mismarked, [], |row| row.get::<_, i64>(0))?, 0);
+            Ok(db.query_one(DISAGREEMENTS, [], |row| row.get::<_, i64>(0))?)
+        });
+    let disagreements = disagreements.await.unwrap();
+    let Closed { books, sales, .. } = close(&bench, "2026-01-01", "2026-12-31").await.unwrap();
+    assert_eq!(
+        (disagreements, books.documents.total, books.documents.tax, books.money.total),
+        (0, sales.total, sales.tax, money),
+        "seed {seed}"
+    );
+    // The histories take about eight days, and some of them cross midnight.
+    for day in (1..=9).map(|day| format!("2026-01-0{day}")) {
+        let Some(Closed { books, tax, basis, .. }) = close(&bench, &day, &day).await else { continue };
+        assert_eq!(
+            (tax.tax, tax.net + tax.tax, basis),
+            (books.documents.tax, books.documents.total, TaxBasis::Documents),
+            "seed {seed}, {day}"
+        );
+    }
+}
+
 #[tokio::test]
 async fn money_documents_reports_and_books_agree_in_any_history() {
     let mut seen = BTreeMap::<String, u32>::new();
     let first: u64 = std::env::var("SHOP_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
     for seed in first..first + 8 {
-        let mut bench = Bench::new();
-        let mut random = StdRng::seed_from_u64(seed);
-        let desk = &mut bench.desk;
-        let separates_tests = seed & 4 != 0;
-        open_shop(desk, seed & 1 != 0);
-        let issue_on = if seed & 2 == 0 { IssueOn::Payment } else { IssueOn::Shipment };
-        desk.issue_invoices(issue_on);
-        desk.harness.ok(settings(|it| {
-            it.issue_on = issue_on;
-            it.separate_test_orders = separates_tests;
-        }));
-        let mut money = 0;
-        for oldest in [VERSIONS.most, VERSIONS.most, 9, 11].repeat(12) {
-            for (id, order) in play(desk, &mut random, seed, oldest) {
-                // Whatever has not shipped is invoiced now, if anything is left of it.
-                _ = (order.status == Status::Open)
-                    .then(|| desk.harness.run(IssueInvoice { order: id, replace: false }));
-                desk.harness.ok(EraseOrders { orders: vec![id] });
-                let order = desk.order(id);
-                let documents = desk.documents(id);
-                let _witness = Witness(seed, &order);
-                check_documents(&order, &documents);
-                let is_test =
-                    documents.first().map_or(separates_tests && order.is_test(), |first| first.is_test);
-                money += if is_test { 0 } else { held(&order) };
-                let reasons = order
-                    .ledger
-                    .iter()
-                    .filter(|entry| entry.money.is_none())
-                    .map(|entry| format!("{:?}", entry.reason));
-                let origins = order.refunds.iter().map(|refund| format!("{:?}", refund.origin));
-                let causes =
-                    order.refunds.iter().map(|refund| format!("{:?} {:?}", refund.cause, refund.state));
-                let marks = [
-                    ("test", is_test),
-                    ("withdrawal", order.has_withdrawal),
-                    ("part payment", order.attempts.iter().any(|it| it.is_rest)),
-                ];
-                let marks = marks.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| name.to_owned());
-                reasons
-                    .chain(origins)
-                    .chain(causes)
-                    .chain(marks)
-                    .for_each(|name| *seen.entry(name).or_default() += 1);
-            }
-        }
-        let disagreements = bench.read(|db| {
-            let mismarked = "SELECT count(*) FROM order_taxes JOIN orders ON id = order_id WHERE is_test_order IS NOT is_test";
-            assert_eq!(db.query_one(mismarked, [], |row| row.get::<_, i64>(0))?, 0);
-            Ok(db.query_one(DISAGREEMENTS, [], |row| row.get::<_, i64>(0))?)
-        });
-        let disagreements = disagreements.await.unwrap();
-        let Closed { books, sales, .. } = close(&bench, "2026-01-01", "2026-12-31").await.unwrap();
-        assert_eq!(
-            (disagreements, books.documents.total, books.documents.tax, books.money.total),
-            (0, sales.total, sales.tax, money),
-            "seed {seed}"
-        );
-        // The histories take about eight days, and some of them cross midnight.
-        for day in (1..=9).map(|day| format!("2026-01-0{day}")) {
-            let Some(Closed { books, tax, basis, .. }) = close(&bench, &day, &day).await else { continue };
-            assert_eq!(
-                (tax.tax, tax.net + tax.tax, basis),
-                (books.documents.tax, books.documents.total, TaxBasis::Documents),
-                "seed {seed}, {day}"
-            );
-        }
+        check_shop(seed, &[VERSIONS.most, VERSIONS.most, 9, 11].repeat(12), |_| {}, &mut seen).await;
     }
     let kinds = "ItemsAdded, Cancellation, Return, PriceReduction, TaxCorrection, WriteOff, Refund, Dispute, Provider, Assigned, Exchange, \
     Requested Failed, UnitsCanceled Failed, OrderCanceled Failed, PaidTwice Pending, test, withdrawal, part payment";
     assert!(kinds.split(", ").all(|kind| seen.get(kind) >= Some(&10)), "some steps hardly happen: {seen:?}");
+}
+
+/// Replaces the scheduled rates with ones that begin just after the next order. One rises and two fall.
+fn schedule_rates(desk: &mut Desk) {
+    let mut table = desk.harness.view().get::<Tax>(&()).unwrap().unwrap();
+    table.revision = None;
+    table.rates.retain(|rate| rate.from.is_none());
+    let from = Some(desk.harness.now().plus_millis(10));
+    for (at, percent) in ["21", "5.5", "18"].into_iter().enumerate() {
+        let next = TaxRate { percent: percent.parse().unwrap(), from, ..table.rates[at].clone() };
+        table.rates.push(next);
+    }
+    desk.harness.ok(SetTax { table: Some(table) });
+}
+
+#[tokio::test]
+async fn they_also_agree_when_tax_rates_change() {
+    let mut seen = BTreeMap::new();
+    // The first shop has net prices and invoices payments. The second has gross prices and invoices shipments.
+    for seed in [0, 3] {
+        check_shop(seed, &[VERSIONS.most; 16], schedule_rates, &mut seen).await;
+    }
+    assert!(seen.get("RateChange") >= Some(&3), "rates hardly change: {seen:?}");
 }
 
 #[test]
