@@ -9,7 +9,7 @@ use crate::product_forms::{open, send, submit};
 async fn times_without_an_offset_need_the_shops_zone() {
     let shop = Shop::with(&[(1000, 1)]).await;
     let put = "PUT /admin/v1/promotions/summer";
-    let summer = |from| json!({"name": "summer", "title": "2099-07-01", "kind": "free_shipping", "from": from, "until": "2099-07-31"});
+    let summer = |from| json!({"name": "summer", "title": "2099-07-01", "kind": "free_shipping", "from": from, "until": "2099-08-01"});
     let refused = shop.send(put, summer("2099-07-01")).await.expect(422);
     assert_eq!(refused["errors"][0]["pointer"], "/from");
 

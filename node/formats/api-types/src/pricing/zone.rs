@@ -119,8 +119,8 @@ impl ShopZone {
             Value::Object(members) => {
                 for (name, value) in members {
                     let text = value.as_str().filter(|_| matches!(name.as_str(), "from" | "until"));
-                    let bound = if name == "until" { Bound::End } else { Bound::Start };
-                    match text.and_then(|text| self.without_offset(text, bound)) {
+                    // Programs rely on it that a date is the start of its day, also in `until`.
+                    match text.and_then(|text| self.without_offset(text, Bound::Start)) {
                         Some(time) => *value = time.to_string().into(),
                         None => self.complete(value),
                     }
