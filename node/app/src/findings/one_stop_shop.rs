@@ -6,12 +6,14 @@
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use jiff::tz::TimeZone;
 use shop::pricing::Area;
 use shop::pricing::tax::{Tax, TaxTable, vat_country};
+use shop::settings::settings;
 use shop::{Money, Timestamp};
 use shopnode_api_types::cluster::FindingView;
+use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::report::Days;
+use shopnode_api_types::settings::time_zone;
 use shopnode_gateway::{App, Problem};
 use shopnode_sql::books::distance_sales;
 use shopnode_sql::{Lane, ReadModel};
@@ -110,12 +112,12 @@ async fn recent_sales(app: &App, home: &str, now: Timestamp) -> Sales {
 }
 
 async fn read_sales(app: &App, home: String, now: Timestamp) -> Result<Sales, Problem> {
-    let moment = jiff::Timestamp::from_millisecond(now.millis().cast_signed()).unwrap_or_default();
-    let year = TimeZone::UTC.to_datetime(moment).year();
-    let days = |year: i16| {
+    let zone = time_zone(app.read_now(|view| Ok(settings(view)?.time_zone))?.value.as_deref());
+    let year = ShopZone::from(zone.clone()).date(now).year;
+    let days = |year: u16| {
         let first = format!("{year}-01-01");
         let last = format!("{year}-12-31");
-        Days::of(Some(&first), Some(&last), None, &TimeZone::UTC, now)
+        Days::of(Some(&first), Some(&last), None, &zone, now)
     };
     let last_year = days(year - 1)?.period;
     let this_year = days(year)?.period;
