@@ -12,11 +12,12 @@ use shop::pricing::Area;
 use shop::storefront::{live_edited_texts, storefront};
 use shop::user::{Address, Scopes};
 use shop::{Currency, Detail, Money, Timestamp};
+use shopnode_api_types::pricing::Bound;
 use shopnode_languages::{Language, Texts, known, offered};
 use shopnode_theme::address;
 use shopnode_theme::format::{Escaped, encoded};
 
-use super::form::{Bound, Fields};
+use super::form::{Fields, whole_day};
 use super::page::{Reader, query_text};
 use super::pickers::{collection_title, find_collections};
 use super::texts::keyed;
@@ -254,7 +255,7 @@ fn time(state: &State, text: &str) -> Result<String, Error> {
 /// Writes the start or the end of a period as its field shows it: a whole day has no time.
 fn bound(state: &State, text: &str, bound: Bound) -> Result<String, Error> {
     let reader = reader(state)?;
-    match bound.day(&zoned(&reader, text)?) {
+    match whole_day(&zoned(&reader, text)?, bound) {
         Some(day) => date(state, &day.to_string()),
         None => time(state, text),
     }

@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shop::settings::WeightUnit;
 use shop::{Currency, Detail, Money, detail};
+use shopnode_api_types::pricing::Bound;
 use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, grams, minor_units, weight_text};
 use shopnode_theme::format::decimal;
 
 use super::areas;
-use super::times::{self, Bound};
+use super::times;
 
 pub(super) struct Locale {
     pub language: Language,

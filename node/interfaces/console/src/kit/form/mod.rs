@@ -35,7 +35,7 @@ use shopnode_pages::see_other;
 pub(super) use self::fields::Fields;
 use self::kind::{Kind, Locale};
 use self::seen_order::SeenOrder;
-pub(super) use self::times::Bound;
+pub(super) use self::times::whole_day;
 use super::page::{Page, Screen};
 
 /// A field as the page showed it.

@@ -8,23 +8,14 @@ use jiff::ZonedDateTime;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use shop::{Detail, Timestamp, detail};
+use shopnode_api_types::pricing::{Bound, ShopZone};
 
-/// What a date without a time means.
-#[derive(Debug, Clone, Copy)]
-pub(in crate::kit) enum Bound {
-    Start,
-    /// The start of the next day, because a period does not include its end.
-    End,
-}
-
-impl Bound {
-    /// Returns the day that starts or ends at exactly this time.
-    pub fn day(self, time: &ZonedDateTime) -> Option<Date> {
-        let day = time.start_of_day().ok().filter(|start| start == time)?.date();
-        match self {
-            Bound::Start => Some(day),
-            Bound::End => day.yesterday().ok(),
-        }
+/// Returns the day that starts or ends at exactly this time.
+pub(in crate::kit) fn whole_day(time: &ZonedDateTime, bound: Bound) -> Option<Date> {
+    let day = time.start_of_day().ok().filter(|start| start == time)?.date();
+    match bound {
+        Bound::Start => Some(day),
+        Bound::End => day.yesterday().ok(),
     }
 }
 
@@ -41,10 +32,10 @@ pub(super) fn read(text: &str, bound: Bound, zone: &TimeZone) -> Result<Timestam
     if text.starts_with('T') {
         return Err(detail!("enter a date for this time").into());
     }
-    let clock = text.parse::<DateTime>().and_then(|clock| match bound {
-        Bound::End if !text.contains(['T', ':']) => clock.tomorrow(),
-        _ => Ok(clock),
-    });
+    if let Ok(day) = text.parse::<shop::calendar::Date>() {
+        return Ok(ShopZone::from(zone.clone()).bound_of(day, bound));
+    }
+    let clock = text.parse::<DateTime>();
     let time = clock.and_then(|clock| zone.to_timestamp(clock)).ok();
     let millis = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
     Ok(Timestamp::from_millis(millis.ok_or(detail!("enter a complete date, from 1970 on"))?))
@@ -53,5 +44,5 @@ pub(super) fn read(text: &str, bound: Bound, zone: &TimeZone) -> Result<Timestam
 pub(super) fn write(stored: &str, bound: Bound, zone: &TimeZone) -> String {
     let Ok(time) = stored.parse::<jiff::Timestamp>() else { return String::new() };
     let time = time.to_zoned_datetime(zone.clone());
-    bound.day(&time).map_or_else(|| time.strftime("%Y-%m-%dT%H:%M").to_string(), |day| day.to_string())
+    whole_day(&time, bound).map_or_else(|| time.strftime("%Y-%m-%dT%H:%M").to_string(), |day| day.to_string())
 }
