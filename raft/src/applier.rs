@@ -18,8 +18,8 @@ use crate::{
     progress::{AppliedPoint, Progress},
     stamp::{Stamper, is_leap},
     tables::{
-        AppliedRecord, LastApplied, LastLeap, LastStamp, Members, MembersRecord, Settings, SettingsRecord,
-        StampRecord, active_version,
+        AppliedRecord, LastApplied, LastLeap, LastStamp, Members, MembersRecord, Rewinds, RewindsRecord,
+        Settings, SettingsRecord, StampRecord, active_version,
     },
     types::{
         Action, Command, LeaderId, LogId, Outcome, RaftEntry, SnapshotMeta, StoredMembership, TypeConfig,
@@ -52,6 +52,7 @@ pub(crate) struct AppliedState {
     pub log_id: Option<LogId>,
     pub membership: StoredMembership,
     pub now_ms: u64,
+    rewinds: u16,
     leap_ms: Option<u64>,
     active_version: u32,
 }
@@ -65,11 +66,17 @@ impl AppliedState {
             Some(record) => codec::decode_stored_membership(Bytes::from(record.stored))?,
             None => StoredMembership::default(),
         };
+        let now_ms = view.get::<LastStamp>(&())?.map_or(0, |record| record.now_ms);
         Ok(AppliedState {
             log_id,
             membership,
-            now_ms: view.get::<LastStamp>(&())?.map_or(0, |record| record.now_ms),
-            leap_ms: view.get::<LastLeap>(&())?.map(|record| record.now_ms),
+            now_ms,
+            rewinds: view.get::<Rewinds>(&())?.map_or(0, |record| record.count),
+            // A rewind has undone a leap that lies ahead.
+            leap_ms: view
+                .get::<LastLeap>(&())?
+                .map(|record| record.now_ms)
+                .filter(|leap_ms| *leap_ms <= now_ms),
             active_version: active_version(view)?,
         })
     }
@@ -84,6 +91,9 @@ impl AppliedState {
         }
         if self.now_ms != before.now_ms {
             txn.put::<LastStamp>(&(), &StampRecord { now_ms: self.now_ms })?;
+        }
+        if self.rewinds != before.rewinds {
+            txn.put::<Rewinds>(&(), &RewindsRecord { count: self.rewinds })?;
         }
         if let Some(now_ms) = self.leap_ms.filter(|_| self.leap_ms != before.leap_ms) {
             txn.put::<LastLeap>(&(), &StampRecord { now_ms })?;
@@ -157,6 +167,7 @@ impl Applier {
         let at = AppliedState::read(&store.view())?;
         versions.check(at.active_version)?;
         let stamper = Arc::new(stamper(at.now_ms));
+        stamper.observe_rewinds(at.rewinds, at.now_ms);
         if let Some(leap_ms) = at.leap_ms {
             stamper.observe_leap(leap_ms);
         }
@@ -190,6 +201,7 @@ impl Applier {
         self.at = AppliedState::read(&self.store.view())?;
         self.versions.check(self.at.active_version)?;
         self.machine.restored(self.at.log_id.map_or(0, |id| id.index));
+        self.stamper.observe_rewinds(self.at.rewinds, self.at.now_ms);
         self.stamper.observe(self.at.now_ms);
         self.publish_stamp_and_version();
         self.progress.replace(self.at.applied());
@@ -245,11 +257,10 @@ impl Applier {
         is_awaited: bool,
     ) -> Result<Outcome, Fault> {
         let Command { stamp, action } = command;
-        if is_leap(self.at.now_ms, stamp.now_ms) {
-            self.at.leap_ms = Some(stamp.now_ms);
-            self.stamper.observe_leap(stamp.now_ms);
+        // A command that was stamped before a rewind would bring the wrong time back.
+        if stamp.rewinds == self.at.rewinds {
+            self.advance_time(stamp.now_ms);
         }
-        self.at.now_ms = self.at.now_ms.max(stamp.now_ms);
         match action {
             Action::Checkpoint => Ok(Outcome::default()),
             Action::Apply(payload) => {
@@ -268,10 +279,28 @@ impl Applier {
                     self.versions.check(version)?;
                     self.at.active_version = version;
                 }
+                if let Some(to_ms) = self.machine.rewound_to_ms() {
+                    self.rewind_time(to_ms);
+                }
                 txn.release_savepoint();
                 Ok(Outcome(outcome.into()))
             }
         }
+    }
+
+    fn advance_time(&mut self, stamp_ms: u64) {
+        if is_leap(self.at.now_ms, stamp_ms) {
+            self.at.leap_ms = Some(stamp_ms);
+            self.stamper.observe_leap(stamp_ms);
+        }
+        self.at.now_ms = self.at.now_ms.max(stamp_ms);
+    }
+
+    fn rewind_time(&mut self, to_ms: u64) {
+        self.at.now_ms = to_ms;
+        self.at.rewinds = self.at.rewinds.wrapping_add(1);
+        self.at.leap_ms = None;
+        self.stamper.observe_rewinds(self.at.rewinds, to_ms);
     }
 
     /// Notifies the machine, and then all watchers, that the batch is visible.

@@ -113,9 +113,13 @@ pub(crate) fn encode_command(command: &Command) -> Bytes {
     out.freeze()
 }
 
+/// A stamp's time has the lower bits of its field, which last beyond the year 9999. [`Stamp::rewinds`] has the rest.
+const TIME_BITS: u32 = 48;
+const MAX_TIME_MS: u64 = (1 << TIME_BITS) - 1;
+
 fn put_command(out: &mut impl BufMut, command: &Command) {
     out.put_u8(VERSION);
-    out.put_u64(command.stamp.now_ms);
+    out.put_u64((u64::from(command.stamp.rewinds) << TIME_BITS) | command.stamp.now_ms.min(MAX_TIME_MS));
     out.put_slice(&command.stamp.seed);
     match &command.action {
         Action::Apply(payload) => {
@@ -129,10 +133,10 @@ fn put_command(out: &mut impl BufMut, command: &Command) {
 pub(crate) fn decode_command(bytes: Bytes) -> Result<Command, Malformed> {
     let mut reader = Reader::new("command", bytes);
     reader.version()?;
-    let now_ms = reader.u64()?;
+    let time = reader.u64()?;
     let mut seed = [0; 16];
     reader.take(16)?.copy_to_slice(&mut seed);
-    let stamp = Stamp { now_ms, seed };
+    let stamp = Stamp { now_ms: time & MAX_TIME_MS, rewinds: (time >> TIME_BITS) as u16, seed };
     let action = match reader.u8()? {
         0 => return Ok(Command { stamp, action: Action::Apply(reader.take_rest()) }),
         1 => Action::Checkpoint,
@@ -325,7 +329,7 @@ mod tests {
     }
 
     fn command(action: Action) -> Payload {
-        EntryPayload::Normal(Command { stamp: Stamp { now_ms: 0x0102, seed: [7; 16] }, action })
+        EntryPayload::Normal(Command { stamp: Stamp { now_ms: 0x0102, rewinds: 0, seed: [7; 16] }, action })
     }
 
     fn members() -> Membership {

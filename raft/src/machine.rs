@@ -9,7 +9,8 @@ pub struct Entry<'a> {
     pub index: u64,
     /// The term of the leader that proposed it.
     pub term: u64,
-    /// The leader's stamp in milliseconds since the Unix epoch, never earlier than that of an entry before.
+    /// The leader's stamp in milliseconds since the Unix epoch. It is earlier than that of the entry before
+    /// only after [`Machine::rewound_to_ms`].
     pub now_ms: u64,
     /// The only randomness that `apply` may use.
     pub seed: [u8; 16],
@@ -36,6 +37,12 @@ pub trait Machine: Send + 'static {
     /// each entry, and gets each change once. A version that [`crate::Config::supported_versions`] does not
     /// include stops the node.
     fn new_active_version(&mut self) -> Option<u32> {
+        None
+    }
+
+    /// Returns the time from which the log continues, if the entry that was just applied has set it back. Raft asks
+    /// after each entry, and gets each change once.
+    fn rewound_to_ms(&mut self) -> Option<u64> {
         None
     }
 

@@ -83,6 +83,8 @@ struct KnownTime {
     confirmed: bool,
     /// Whether the clock agrees with that of a node which is synchronized or confirmed.
     vouched: bool,
+    /// How often the time in the state was set back.
+    rewinds: u16,
     /// The stamp at which the time last leaped.
     leap_ms: Option<u64>,
     /// Whether a doubtful clock is ignored instead of refused.
@@ -108,6 +110,7 @@ impl Stamper {
             at: Instant::now(),
             confirmed: false,
             vouched: false,
+            rewinds: 0,
             leap_ms: None,
             falls_back: false,
             floor: (last_stamp_ms, Instant::now()),
@@ -123,6 +126,23 @@ impl Stamper {
         }
         if stamp_ms > known.earliest_ms() {
             known.floor = (stamp_ms, Instant::now());
+        }
+    }
+
+    /// Records how often the state's time was set back. After a new rewind, it continues from `stamp_ms`.
+    pub(crate) fn observe_rewinds(&self, rewinds: u16, stamp_ms: u64) {
+        let mut known = self.lock();
+        if rewinds != known.rewinds {
+            let at = Instant::now();
+            *known = KnownTime {
+                stamp_ms,
+                time_ms: stamp_ms,
+                at,
+                rewinds,
+                leap_ms: None,
+                floor: (stamp_ms, at),
+                ..*known
+            };
         }
     }
 
@@ -188,13 +208,15 @@ impl Stamper {
     }
 
     pub(crate) fn stamp(&self, clock: &dyn Clock, alone: bool) -> Result<Stamp, SubmitError> {
-        match self.excessive_skew(clock, alone) {
-            Some(_) if self.lock().falls_back => {
-                Ok(Stamp { now_ms: self.log_time_ms(0), seed: clock.seed() })
-            }
-            Some(ahead) => Err(SubmitError::ClockAhead { ahead }),
-            None => Ok(Stamp { now_ms: self.log_time_ms(clock.now_ms()), seed: clock.seed() }),
-        }
+        let clock_ms = match self.excessive_skew(clock, alone) {
+            Some(_) if self.lock().falls_back => 0,
+            Some(ahead) => return Err(SubmitError::ClockAhead { ahead }),
+            None => clock.now_ms(),
+        };
+        let seed = clock.seed();
+        // One lock, so that a time from before a rewind never gets the count after it.
+        let known = self.lock();
+        Ok(Stamp { now_ms: clock_ms.max(known.earliest_ms()), rewinds: known.rewinds, seed })
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, KnownTime> {

@@ -7,6 +7,7 @@
 //! | `0x03` | the stamp at which the time last leaped | local: it is no input of apply, and a snapshot lacks it |
 //! | `0x10` | the last stamp | replicated |
 //! | `0x11` | the settings of the cluster | replicated |
+//! | `0x12` | how often the time was set back | replicated |
 
 use serde::{Deserialize, Serialize};
 use storage::{Direction, Fault, KeyRange, Raw, Read, ReadBytes, Scan, Scope, Table, versioned};
@@ -103,6 +104,22 @@ pub(crate) struct StampRecord {
     pub now_ms: u64,
 }
 versioned!(StampRecord, 1);
+
+/// How often the time was set back. Without a record it never was.
+pub(crate) struct Rewinds;
+
+impl Table for Rewinds {
+    const PREFIX: u8 = 0x12;
+    const NAME: &'static str = "raft_rewinds";
+    type Key = ();
+    type Value = RewindsRecord;
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RewindsRecord {
+    pub count: u16,
+}
+versioned!(RewindsRecord, 1);
 
 /// The settings that hold for the whole cluster.
 pub(crate) struct Settings;

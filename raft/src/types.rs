@@ -35,6 +35,8 @@ pub(crate) type Raft = openraft::Raft<TypeConfig, crate::state_machine::StateMac
 pub struct Stamp {
     /// The leader's clock in milliseconds since the Unix epoch, before clamping.
     pub now_ms: u64,
+    /// How often the log's time had been set back when the leader read it. Apply ignores a time from before that.
+    pub rewinds: u16,
     /// The only randomness that apply may use.
     pub seed: [u8; 16],
 }

@@ -25,6 +25,7 @@ versioned!(Word, 1);
 #[derive(Default)]
 struct Keeper {
     new_version: Option<u32>,
+    rewound_to_ms: Option<u64>,
 }
 
 impl Machine for Keeper {
@@ -33,6 +34,7 @@ impl Machine for Keeper {
         match entry.payload {
             b"panic" => panic!("as asked"),
             b"fault" => return Err(Fault::NoHome),
+            b"rewind" => self.rewound_to_ms = Some(1_000),
             text => self.new_version = version_in(text),
         }
         if entry.payload.is_empty() {
@@ -48,6 +50,10 @@ impl Machine for Keeper {
 
     fn new_active_version(&mut self) -> Option<u32> {
         self.new_version.take()
+    }
+
+    fn rewound_to_ms(&mut self) -> Option<u64> {
+        self.rewound_to_ms.take()
     }
 
     fn committed(&mut self, _index: u64) {}
@@ -345,6 +351,33 @@ async fn a_new_active_version_holds_from_the_next_entry_on_and_after_a_restart()
 
     let (host, _held) = start(dir.path(), 1_000, supports).await;
     assert_eq!(host.status().active_version, 3);
+    host.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_rewind_outlasts_commands_that_were_stamped_before_it_and_a_restart() {
+    const WRONG_MS: u64 = 1_000_000_000;
+    let dir = tempfile::tempdir().unwrap();
+    let time = async |host: &Host, text: &'static str| {
+        let applied = host.submit(command(text), soon()).await.unwrap();
+        u64::from_be_bytes(applied.outcome.as_ref().try_into().unwrap())
+    };
+    let (host, held) = start(dir.path(), WRONG_MS, |_| {}).await;
+    host.bootstrap(NodeInfo::default()).await.unwrap();
+    assert_eq!(time(&host, "tea").await, WRONG_MS);
+    host.shutdown().await;
+    drop((host, held));
+
+    let (host, held) = start(dir.path(), 1_000, |_| {}).await;
+    assert!(time(&host, "tea").await >= WRONG_MS);
+    let (_, next) = tokio::join!(biased; time(&host, "rewind"), time(&host, "tea"));
+    assert!(next < WRONG_MS / 2, "{next}");
+    assert!(host.log_time_ms() < WRONG_MS / 2);
+    host.shutdown().await;
+    drop((host, held));
+
+    let (host, _held) = start(dir.path(), WRONG_MS / 2, |_| {}).await;
+    assert_eq!(time(&host, "tea").await, WRONG_MS / 2);
     host.shutdown().await;
 }
 

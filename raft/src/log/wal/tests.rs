@@ -19,8 +19,10 @@ fn id(term: u64, index: u64) -> LogId {
 /// Returns an entry that differs from all others of its index, and has no sector of zeros.
 fn entry(term: u64, index: u64, bytes: usize) -> RaftEntry {
     let payload = vec![(term as u8).wrapping_mul(31).wrapping_add(index as u8) | 1; bytes];
-    let command =
-        Command { stamp: Stamp { now_ms: index, seed: [7; 16] }, action: Action::Apply(payload.into()) };
+    let command = Command {
+        stamp: Stamp { now_ms: index, rewinds: 0, seed: [7; 16] },
+        action: Action::Apply(payload.into()),
+    };
     RaftEntry { log_id: id(term, index), payload: EntryPayload::Normal(command) }
 }
 
@@ -228,7 +230,8 @@ fn a_flipped_bit_beside_stored_zeros_is_not_taken_for_a_tear() {
     let mut log = open(dir.path()).unwrap();
     let mut zeros = entry(1, 1, 0);
     let action = Action::Apply(vec![0; 5_000].into());
-    zeros.payload = EntryPayload::Normal(Command { stamp: Stamp { now_ms: 1, seed: [1; 16] }, action });
+    zeros.payload =
+        EntryPayload::Normal(Command { stamp: Stamp { now_ms: 1, rewinds: 0, seed: [1; 16] }, action });
     append(&mut log, vec![entry(1, 0, 700), zeros, entry(1, 2, 700)]);
     // All three entries are in one batch.
     drop(log);
