@@ -27,7 +27,7 @@ use crate::time::Timestamp;
 use crate::version::{
     AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, IMAGE_REMOVAL_SINCE, LARGE_PRODUCTS_SINCE, MORE_KEYS_SINCE,
 };
-use crate::{Actor, audit, staff};
+use crate::{Actor, audit, cluster, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
 pub const KEY_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -47,7 +47,7 @@ const EVENTS_PER_PART: usize = 1_000;
 #[derive(Debug, Clone, Copy)]
 pub struct EntryInfo {
     pub index: u64,
-    /// The leader's stamp, already clamped: never before that of an earlier entry.
+    /// The leader's stamp, already clamped: never before that of an earlier entry, except after [`Shop::take_rewound`].
     pub now_ms: u64,
     pub seed: [u8; 16],
     pub active_version: u32,
@@ -105,6 +105,8 @@ pub struct Shop {
     emitted: Option<Vec<Batch>>,
     /// The active version that the last command raised, until [`Shop::take_raised`] returns it.
     raised: Option<u32>,
+    /// The time to which the last command set the log back, until [`Shop::take_rewound`] returns it.
+    rewound: Option<Timestamp>,
     rules: RulesCache,
     settings: Decoded<Settings>,
     locations: Decoded<LocationBook>,
@@ -139,6 +141,11 @@ impl Shop {
     /// entry.
     pub fn take_raised(&mut self) -> Option<u32> {
         self.raised.take()
+    }
+
+    /// Returns the time from which the log continues, if the last entry set it back. Call it after each entry.
+    pub fn take_rewound(&mut self) -> Option<Timestamp> {
+        self.rewound.take()
     }
 
     /// Applies the envelope in `payload`. An `Err` is a fault: the node must stop.
@@ -225,6 +232,9 @@ impl Shop {
             crate::catalog::renew_named_images(tx, entry.now())?;
         }
         self.remember(batch, raised);
+        if let Command::Cluster(cluster::Command::RewindTime(rewind)) = &envelope.command {
+            self.rewound = Some(rewind.to);
+        }
         Ok(entry.reply(Ok(outcome)))
     }
 

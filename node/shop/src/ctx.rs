@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 pub struct Ctx<'a, 's> {
     /// The state after all earlier commands, with the changes of this one.
     pub tx: &'a mut Txn<'s>,
-    /// Log time: it never goes back.
+    /// Log time. Only [`crate::cluster::RewindTime`] sets it back, so a stored time may be later.
     pub now: Timestamp,
     pub actor: Actor,
     /// The index of this command's log entry.

@@ -278,6 +278,8 @@ registry! {
         17 => order::history::OrderHistories;
         18 => order::retention::RetentionCursors;
         19 => order::retention::OrdersToAnonymize;
+        20 => cluster::FurthestRewind;
+        21 => order::OrdersByNumber;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -122,6 +122,7 @@ impl Harness {
         let allowed = active_version.max(needed_version(&envelope));
         assert!(written <= allowed, "a field of version {written} is written at {active_version}: gate it");
         self.active_version = self.shop.take_raised().unwrap_or(active_version);
+        self.now_ms = self.shop.take_rewound().map_or(self.now_ms, Timestamp::millis);
         self.store.commit(tx).expect("a commit");
         self.log.push((entry, payload));
         self.now_ms += 1;

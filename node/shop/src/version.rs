@@ -261,6 +261,8 @@ pub const ORDER_HISTORY_SINCE: u32 = 12;
 pub const STOCK_HISTORY_SINCE: u32 = 12;
 /// The settings can have periods after which orders are anonymized.
 pub const RETENTION_SINCE: u32 = 12;
+/// The shop's time can be set back.
+pub const REWIND_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -111,6 +111,9 @@ impl Direct {
         let payload = envelope.encode().unwrap();
         let mut tx = self.store.begin();
         let reply = shop.0.apply(&mut tx, &entry, &payload).unwrap();
+        if shop.0.take_rewound().is_some() {
+            self.ahead_ms.store(0, Ordering::Relaxed);
+        }
         let emitted = shop.0.take_emitted();
         self.changes.record(entry.index, &emitted);
         self.changes.record_published(entry.index, &emitted, &tx).unwrap();

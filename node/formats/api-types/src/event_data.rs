@@ -203,6 +203,7 @@ fn cluster(event: &shop::cluster::Event) -> Value {
         }
         Event::AutopilotUpdated => json!({}),
         Event::ActiveVersionRaised { version } => json!({"active_version": version}),
+        Event::TimeRewound { from } => json!({"from": from}),
     }
 }
 

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::Describe;
 use crate::ids::JoinTokenId;
+use crate::time::Timestamp;
 
 /// Events of this slice. Stored by position: append only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +20,7 @@ pub enum Event {
     AuthorityRetired { fingerprint: [u8; 32] },
     AutopilotUpdated,
     ActiveVersionRaised { version: u32 },
+    TimeRewound { from: Timestamp },
 }
 
 impl Describe for Event {
@@ -35,6 +37,7 @@ impl Describe for Event {
             Self::AuthorityRetired { .. } => "authority.retired",
             Self::AutopilotUpdated => "autopilot.updated",
             Self::ActiveVersionRaised { .. } => "cluster.upgraded",
+            Self::TimeRewound { .. } => "cluster.time_rewound",
         };
         format!("shopnode.{what}.v1")
     }
@@ -54,6 +57,7 @@ impl Describe for Event {
             Self::AuthorityAdded { fingerprint } | Self::AuthorityRetired { fingerprint } => hex(fingerprint),
             Self::AutopilotUpdated => "autopilot".to_owned(),
             Self::ActiveVersionRaised { .. } => "active_version".to_owned(),
+            Self::TimeRewound { .. } => "time".to_owned(),
         }
     }
 }

@@ -13,6 +13,7 @@ mod node;
 mod outcome;
 mod queries;
 mod raise;
+mod rewind;
 mod settings;
 mod shared_config;
 mod token;
@@ -31,6 +32,7 @@ pub use queries::{
     trusted_authorities,
 };
 pub use raise::{Raise, Raises};
+pub use rewind::{FurthestRewind, Rewind, rewound_from};
 pub use settings::{Autopilot, ClusterSettings, ClusterSettingsTable};
 pub use shared_config::{ConfigChanges, SharedConfig, SharedConfigTable, SharedSetting, SharedValue};
 pub use token::{

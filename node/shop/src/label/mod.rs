@@ -12,6 +12,7 @@ pub mod queries;
 mod reason;
 mod record;
 mod refunded;
+mod rewind;
 mod service;
 mod street;
 mod units;
@@ -24,6 +25,7 @@ pub use parcel::{Defaults, Route, defaults, details_of, hs_digits, sender};
 pub use problem::ParcelProblem;
 pub use reason::Reason;
 pub use record::{LabelWork, LabelsByTime, LabelsToCheck};
+pub(crate) use rewind::rewind;
 
 /// The name of the worker's lease.
 pub const QUEUE: &str = "labels";

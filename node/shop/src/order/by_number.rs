@@ -1,18 +1,49 @@
-//! Finds an order by the number that its customer knows. No index is needed: numbers grow with time, and ids begin with
-//! the millisecond.
+//! Finds an order by the number that its customer knows. Numbers grow with time, and ids begin with the millisecond. So an
+//! index is needed only for the period that the shop lives through twice, after its time was set back.
 
-use storage::{Fault, Read, ReadBytes, Span};
+use serde::{Deserialize, Serialize};
+use storage::{Fault, Read, ReadBytes, Span, Txn};
 
 use super::{Order, Orders};
+use crate::cluster::rewound_from;
+use crate::ctx::Ctx;
 use crate::ids::OrderId;
+use crate::table;
 use crate::time::Timestamp;
+use crate::version::REWIND_SINCE;
 
 /// The length of an id's timestamp.
 const TIME_BYTES: usize = 6;
 /// More orders than this never share a millisecond while the leader's clock runs.
 const MAX_CONCURRENT: usize = 5_000;
 
+table!(
+    /// The orders that are dated between the two times of a rewind.
+    OrdersByNumber: u64 => NumberedOrder,
+    audit: None, secrets: None, files: None, personal: None;
+);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NumberedOrder(pub OrderId);
+
+storage::versioned!(NumberedOrder, 1);
+
+pub(crate) fn index_number(tx: &mut Txn<'_>, id: OrderId, number: u64) -> Result<(), Fault> {
+    tx.put::<OrdersByNumber>(&number, &NumberedOrder(id))
+}
+
+/// Indexes a new order if older ones may have later dates.
+pub(super) fn note_new(ctx: &mut Ctx<'_, '_>, id: OrderId, number: u64) -> Result<(), Fault> {
+    if ctx.active_version >= REWIND_SINCE && rewound_from(&*ctx.tx)? >= Some(id.created_at()) {
+        index_number(ctx.tx, id, number)?;
+    }
+    Ok(())
+}
+
 pub fn by_number(read: &dyn ReadBytes, number: u64) -> Result<Option<(OrderId, Order)>, Fault> {
+    if let Some(NumberedOrder(id)) = read.get::<OrdersByNumber>(&number)? {
+        return Ok(read.get::<Orders>(&id)?.map(|order| (id, order)));
+    }
     let least = |millis| OrderId::least_at(Timestamp::from_millis(millis));
     let mut low = 0;
     let mut high = (1 << (8 * TIME_BYTES)) - 1;

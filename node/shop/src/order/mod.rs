@@ -54,7 +54,8 @@ use crate::time::Timestamp;
 
 pub use adjustments::{Adjustment, MAX_ADJUSTMENTS};
 pub use agreement::{Agreement, DraftDiscount, DraftLine};
-pub use by_number::by_number;
+pub(crate) use by_number::index_number;
+pub use by_number::{NumberedOrder, OrdersByNumber, by_number};
 pub use commands::*;
 pub use delivery::{Deliveries, Delivery};
 pub(crate) use edits::check_revision;

@@ -31,6 +31,7 @@ pub(super) fn insert(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> R
     customer_units::count(ctx.tx, &customer_units::Share::new(), order)?;
     let metadata = order.personal.as_ref().map(|personal| &personal.reveal().details.metadata);
     metadata::relist(ctx.tx, Holder::Order, id.0, None, metadata)?;
+    super::by_number::note_new(ctx, id, order.number)?;
     Ok(ctx.tx.insert::<Orders>(&id, order)?)
 }
 

@@ -19,6 +19,7 @@ mod member;
 mod outcome;
 mod outside_account;
 mod queries;
+mod rewind;
 mod role;
 mod session;
 mod settings;
@@ -33,6 +34,7 @@ pub use member::{
 pub use outcome::Outcome;
 pub use outside_account::{StaffAccounts, StaffAccountsByMember, accounts_of};
 pub use queries::{by_email, by_invitation, member, members, rights};
+pub(crate) use rewind::rewind;
 pub use role::{BUILT_IN, MAX_ROLES, OWNER, Role, Roles, roles, scopes_of};
 pub use session::{MAX_SESSIONS, SESSION_MILLIS, Session, Sessions, SessionsByMember, session, sessions_of};
 pub use settings::{Settings, SettingsTable, settings};

@@ -21,6 +21,7 @@ pub use event::Event;
 pub(crate) use limits::Limits;
 pub use limits::{FormCount, FormCounts};
 pub use model::{Consent, EmailKey, Forms, Source, Status, Subscriber, Subscribers, SubscribersByEmail};
+pub(crate) use notice::SENDING_QUEUES;
 pub use notice::{Content, Notice, NoticeQueues, Notices, NoticesByEmail, State, StockWaitlist};
 pub(crate) use record::{add_notice, erase};
 pub use record::{store_after_restore, store_notice};

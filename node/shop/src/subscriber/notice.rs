@@ -12,6 +12,7 @@ use crate::{Private, Timestamp, table};
 pub(super) const PROMPT: u8 = 0;
 pub(super) const BULK: u8 = 1;
 pub(super) const EXPIRY: u8 = 2;
+pub(crate) const SENDING_QUEUES: [u8; 2] = [PROMPT, BULK];
 
 table!(
     /// Notices, oldest first.

@@ -42,6 +42,7 @@ pub(crate) use queries::has_email;
 pub use queries::{Filter, api_key, client, clients, customer, customers, signing_keys};
 pub use scopes::{ParseScopesError, Scope, Scopes};
 pub(crate) use sign_in::open_session;
+pub(crate) use sign_in::remove_codes_after;
 pub use sign_in::{
     CODE_MILLIS, MAX_SESSIONS, NETWORK_BYTES, SESSION_MILLIS, Session, Sessions, SessionsByCustomer,
     SignInCode, SignInCodes, SignInCodesByAddress, UnprovenCustomers, session, sessions_of,

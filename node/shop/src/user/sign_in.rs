@@ -51,6 +51,8 @@ pub const MAX_SESSIONS: usize = 50;
 const HOUR_MILLIS: u64 = 60 * 60 * 1_000;
 /// The maximum number of codes for one address that a command reads.
 const MAX_LOOKED_AT: usize = 100;
+/// Each code has at least two keys, so a rewind that finds this many fails as a whole.
+const MAX_REWOUND_CODES: usize = 10_000;
 
 table!(
     /// Codes that devices requested within the last hour.
@@ -180,6 +182,16 @@ pub(super) fn old_codes(
     let oldest = read.scan::<SignInCodes>(Span::all()).take(limit);
     let old = oldest.take_while(|entry| entry.as_ref().map_or(true, |(id, _)| is_over(*id, now)));
     old.collect()
+}
+
+/// Removes the codes that were requested after `now`, when the shop's time is set back. They would stay valid, and count
+/// against their address, until their date.
+pub(crate) fn remove_codes_after(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
+    let later = tx.scan(Span::<SignInCodes>::from(&SignInCodeId::least_at(now))).take(MAX_REWOUND_CODES);
+    for (id, code) in later.collect::<Result<Vec<_>, _>>()? {
+        remove_code(tx, id, &code)?;
+    }
+    Ok(())
 }
 
 pub(super) fn remove_code(tx: &mut Txn<'_>, id: SignInCodeId, code: &SignInCode) -> Result<(), Fault> {

@@ -2,8 +2,8 @@ use shop::Timestamp;
 use shop::cluster::{
     AddAuthority, Authority, Autopilot, ChangeSharedConfig, ClusterSettings, ConfigChanges, CreateJoinToken,
     Event, JoinToken, NodeInfo, NodeRecord, Outcome, Raise, RaiseActiveVersion, RedeemJoinToken, Redeemed,
-    RegisterNode, RetireAuthority, RevokeJoinToken, SetAutopilot, SetNodeStanding, SharedConfig, SharedValue,
-    Standing, UpdateNode,
+    RegisterNode, RetireAuthority, RevokeJoinToken, Rewind, RewindTime, SetAutopilot, SetNodeStanding,
+    SharedConfig, SharedValue, Standing, UpdateNode,
 };
 use shop::ids::JoinTokenId;
 
@@ -110,6 +110,10 @@ fn cluster() {
         value("SharedConfig", &SharedConfig::default().with(&changes)),
         command(ChangeSharedConfig { if_revision: Some(1), changes }),
         value("Raise", &Raise { program: "0.2.0".into(), at: AT }),
+        command(RewindTime { to: AT }),
+        event(cluster(Event::TimeRewound { from: AT })),
+        value("Rewind", &Rewind { from: AT.plus_millis(1), to: AT }),
+        value("NumberedOrder", &shop::order::NumberedOrder(shop::ids::OrderId([7; 16]))),
     ];
     check("cluster", golden);
 }

@@ -73,6 +73,7 @@ mod restore;
 mod retention;
 mod retry;
 mod returns;
+mod rewind;
 mod script;
 mod services;
 mod shared_config;
@@ -172,6 +173,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_waiting_invoices", waiting_invoices::play),
     ("from7_findings", findings::play),
     ("from7_preferred_zones", preferred_zones::play),
+    ("from7_rewind", rewind::play),
     ("from7_shared_config", shared_config::play),
     ("from7_api_versions", api_versions::play),
     ("from7_pricing", pricing::play),

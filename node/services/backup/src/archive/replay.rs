@@ -308,9 +308,10 @@ impl Replayer<'_> {
         let end = self.plan.end.index;
         // A damaged segment matters only if no other one has its entries.
         let mut damage = None;
-        for names in
-            timeline.segments(self.at.index + 1, end.max(self.at.index + 1))?.chunks(MAX_SEGMENTS_IN_MEMORY)
-        {
+        let all = timeline.segments(self.at.index + 1, end.max(self.at.index + 1))?;
+        // After the time was set back, entries with later times lie before the point.
+        let whole_up_to = all.iter().filter(|name| until.includes(name.end)).map(|name| name.end.index).max();
+        for names in all.chunks(MAX_SEGMENTS_IN_MEMORY) {
             for (name, segment) in names.iter().zip(timeline.read_segments(&self.key, names)?) {
                 if until == Until::Index(self.at.index) {
                     return Ok(None);
@@ -320,10 +321,11 @@ impl Replayer<'_> {
                         damage.unwrap_or_else(|| self.gap(name.first - 1, &timeline.locate(*name))),
                     ));
                 }
+                let limit = if Some(name.end.index) <= whole_up_to { Until::End } else { until };
                 match segment {
                     _ if name.end.index <= self.at.index => {}
                     Err(error) => damage = damage.or(Some(error.to_string())),
-                    Ok(segment) => match self.apply(segment, until)? {
+                    Ok(segment) => match self.apply(segment, limit)? {
                         Applied::All => damage = None,
                         Applied::Reached => return Ok(None),
                         Applied::WrongDigest => return Ok(Some(self.mismatch(*name))),
@@ -396,6 +398,10 @@ impl<W: Witness> Machine for ReplayMachine<W> {
 
     fn new_active_version(&mut self) -> Option<u32> {
         self.shop.take_raised()
+    }
+
+    fn rewound_to_ms(&mut self) -> Option<u64> {
+        self.shop.take_rewound().map(|to| to.millis())
     }
 
     fn committed(&mut self, _index: u64) {}

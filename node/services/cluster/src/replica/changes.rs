@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use shop::catalog::{ProductsByCategory, ProductsByStatus, Sku, Slug, Status, Variant};
 use shop::event::Batch;
-use shop::{Command, Event, broker, catalog, inventory, invoice, pricing, storefront};
+use shop::{Command, Event, broker, catalog, cluster, inventory, invoice, pricing, storefront};
 use storage::{Fault, Txn};
 
 /// The number of indexes: 512 KiB. Tags share them. That can cost a cache miss, and never shows an old price.
@@ -183,6 +183,11 @@ impl Changes {
         | Command::Invoice(invoice::Command::SetUtcOffsets(_)) = command
         {
             self.changed(RELEASES, index);
+        }
+        // What was built at the wrong time shows that time's prices.
+        if let Command::Cluster(cluster::Command::RewindTime(_)) = command {
+            self.replaced();
+            self.changed(STOREFRONT, index);
         }
         if let Command::Broker(broker::Command::SetStripe(_)) = command {
             self.changed(STRIPE, index);

@@ -82,6 +82,10 @@ impl Machine for ShopMachine {
         self.shop.take_raised()
     }
 
+    fn rewound_to_ms(&mut self) -> Option<u64> {
+        self.shop.take_rewound().map(|to| to.millis())
+    }
+
     fn committed(&mut self, _index: u64) {
         let batches = self.shop.take_emitted();
         // The cache is updated before the commit is published, so that a revoked credential is no longer accepted.

@@ -10,10 +10,13 @@ mod redeem_join_token;
 mod register_node;
 mod retire_authority;
 mod revoke_join_token;
+mod rewind_time;
 mod set_autopilot;
 mod set_node_standing;
 mod set_preferred_zones;
 mod update_node;
+
+pub use rewind_time::MIN_REWIND_MS;
 
 crate::commands! {
     "cluster":
@@ -29,4 +32,5 @@ crate::commands! {
     "raise_active_version" => raise_active_version::RaiseActiveVersion { adds_data: false, audited: true, restore: Discard, summary: "finalized an upgrade" },
     "set_preferred_zones" => set_preferred_zones::SetPreferredZones { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the cluster" },
     "change_config" => change_shared_config::ChangeSharedConfig { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the cluster" },
+    "rewind_time" => rewind_time::RewindTime { adds_data: false, audited: true, restore: Discard, since: 12, summary: "set the time back" },
 }
