@@ -49,12 +49,16 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
         let (Ok(position), now) = (holder.position(), holder.context.now()) else { continue };
         let is_older =
             |at: Timestamp, hours: u32| hours > 0 && now.since(at) >= (HOUR * hours).as_millis() as u64;
+        // What lies beyond this is from before the shop's time was set back. It must not postpone the next backup or test.
+        let horizon = now.plus_millis(HOUR.as_millis() as u64);
+        holder.progress.forget_proof_after(horizon);
         let newest = holder.progress.place().1;
         let changed = newest.filter(|backup| backup.at.millis() < position.now_ms);
         if !settings.continuous {
             holder.progress.set_waiting(changed.map(|backup| backup.at));
         }
         let is_due = is_damaged
+            || newest.is_some_and(|backup| backup.at > horizon)
             || holder.progress.needs_backup(settings.continuous)
             || (!settings.continuous && holder.progress.has_shrunk(false))
             || changed.is_some_and(|backup| is_older(backup.at, settings.every_hours));

@@ -215,6 +215,10 @@ impl Progress {
         self.lock().proven_at
     }
 
+    pub(super) fn forget_proof_after(&self, horizon: Timestamp) {
+        self.lock().proven_at.take_if(|at| *at > horizon);
+    }
+
     pub(super) fn proven(&self, began_at: Timestamp) {
         let mut known = self.lock();
         known.proven_at = known.proven_at.max(Some(began_at));
