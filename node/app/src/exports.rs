@@ -36,7 +36,7 @@ pub struct CsvExport {
 /// `invalid_parameter`, and as [`export_csv`].
 pub async fn export_orders(call: &Call, query: OrdersQuery) -> Result<CsvExport, Problem> {
     refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    let query = crate::lists::with_held_tests(call, query);
+    let query = crate::lists::with_shop_facts(call, query)?;
     export_csv(call, &export::ORDERS, move |db, add| lists::each_order(db, &query, add)).await
 }
 
@@ -46,7 +46,7 @@ pub async fn export_orders(call: &Call, query: OrdersQuery) -> Result<CsvExport,
 /// `invalid_parameter`, and as [`export_csv`].
 pub async fn export_order_lines(call: &Call, query: OrdersQuery) -> Result<CsvExport, Problem> {
     refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
-    let query = crate::lists::with_held_tests(call, query);
+    let query = crate::lists::with_shop_facts(call, query)?;
     export_csv(call, &export::ORDER_LINES, move |db, add| lists::each_order(db, &query, add)).await
 }
 

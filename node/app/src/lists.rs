@@ -28,7 +28,7 @@ type Listed<T> = Result<ReadResult<CountedPage<T>>, Problem>;
 /// `invalid_parameter`, and as [`Call::query`].
 pub async fn list_orders(call: &Call, query: OrdersQuery) -> Listed<OrderView> {
     if query.needs_read_model() {
-        let query = with_held_tests(call, query);
+        let query = with_shop_facts(call, query)?;
         let ids = call.query(Lane::Quick, move |db| lists::orders(db, &query)).await?;
         let item = |view: &View<'_>, id| {
             Ok(order::queries::get(view, id)?.map(|order| OrderView::for_staff(id, &order)))
@@ -194,7 +194,10 @@ async fn load<K: Send + 'static, T: Send + 'static>(
     })
 }
 
-/// Only a trial ships test orders unasked, so only there are they to be shipped.
-pub(crate) fn with_held_tests(call: &Call, query: OrdersQuery) -> OrdersQuery {
-    OrdersQuery { holds_test_orders: !call.app.is_trial(), ..query }
+/// Adds what the read model does not know.
+pub(crate) fn with_shop_facts(call: &Call, query: OrdersQuery) -> Result<OrdersQuery, Problem> {
+    // Only a trial ships test orders unasked, so only there are they to be shipped.
+    let holds_test_orders = !call.app.is_trial();
+    let was_time_rewound = call.app.read_now(|view| Ok(shop::cluster::rewound_from(view)?))?.value.is_some();
+    Ok(OrdersQuery { holds_test_orders, was_time_rewound, ..query })
 }

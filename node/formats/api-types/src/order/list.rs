@@ -97,6 +97,9 @@ pub struct OrdersQuery {
     /// Whether `to_ship` leaves out test orders. The node sets it.
     #[serde(skip)]
     pub holds_test_orders: bool,
+    /// Whether the shop's time was ever set back, so that numbers need not grow with dates. The node sets it.
+    #[serde(skip)]
+    pub was_time_rewound: bool,
 }
 
 /// Refuses `50.00`, which could mean 50 or 5000.

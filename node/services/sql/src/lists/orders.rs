@@ -1,4 +1,4 @@
-//! The list of orders. An order's number is its `rowid`, and grows with `created_at`, because log time never goes back.
+//! The list of orders. An order's number is its `rowid`, and grows with `created_at` unless the time was set back.
 
 use rusqlite::{Connection, OptionalExtension, params_from_iter};
 use serde::Serialize;
@@ -127,10 +127,20 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
     if !totals.is_empty() {
         list.filter_by(BY_TOTAL, all_of(&totals), SCATTERED, by_total);
     }
-    let first_at = |time: Option<Timestamp>| time.map(|time| first_number(db, time)).transpose();
-    let from = first_at(query.from)?;
-    let until = first_at(query.until)?;
-    list.bounds = list.compare([("at >=", from), ("at <", until)]);
+    if query.was_time_rewound {
+        let dates = list.compare([("created_at >=", query.from), ("created_at <", query.until)]);
+        if !dates.is_empty() {
+            let rows =
+                format!("(SELECT number AS at FROM orders INDEXED BY orders_1 WHERE {})", all_of(&dates));
+            let source = Source { rows: rows.clone(), join: JOIN.to_owned(), cost: JOINED, is_sorted: false };
+            list.filter(format!("+at IN {rows}"), Some(source));
+        }
+    } else {
+        let first_at = |time: Option<Timestamp>| time.map(|time| first_number(db, time)).transpose();
+        let from = first_at(query.from)?;
+        let until = first_at(query.until)?;
+        list.bounds = list.compare([("at >=", from), ("at <", until)]);
+    }
     let period = all_of(&list.bounds);
     if !list.bounds.is_empty() {
         list.filter_by(BY_NUMBER, period.clone(), COVERED, by_number);
