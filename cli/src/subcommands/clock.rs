@@ -1,4 +1,4 @@
-//! `shopctl clock`: compares the nodes' clocks, and confirms one of them.
+//! `shopctl clock`: compares the nodes' clocks, confirms one of them, and sets the shop's time back.
 
 use serde::Deserialize;
 use shopnode_api_types::Reference;
@@ -8,17 +8,39 @@ use crate::table::{Cell, Table, Tone};
 use crate::verb::{Layout, Verb, View};
 
 pub const NOUN: Verb = noun! {
-    /// Compare the nodes' clocks, and confirm one if the cluster cannot tell which is correct
+    /// Compare the nodes' clocks, confirm one, or return the shop to the real date
     "clock":
 
     /// Show each node's clock next to the shop's time
     "list" => read(op::ListClocks).shows(CLOCKS);
     /// Confirm that a node's clock is correct, and make that node the leader. Use this when the cluster
-    /// returns `clock_ahead`. The shop's time can never go back before this clock's time
+    /// returns `clock_ahead`. Orders and invoices keep the dates that they get
     "confirm"(
         /// The node's id or name
         node: Reference<u64> => path,
     ) => change(op::ConfirmClock).says("the shop now uses the clock of node {$node}").shows(CLOCKS);
+    /// Set the shop's time back to the nodes' clocks, after a clock that was ahead. Lists the orders and
+    /// invoices that keep a date in the future
+    "rewind"(
+        /// Trust the clocks although no time service agrees with them
+        --unsynchronized: bool => "unsynchronized",
+    ) => change(op::RewindTime).says("the shop's time is now {now}").shows(FUTURE_RECORDS);
+    /// List the orders and invoices that are dated in the future
+    "future" => read(op::GetFutureRecords).shows(FUTURE_RECORDS);
+};
+
+const FUTURE_RECORDS: View = &[ORDERS.of("orders"), INVOICES.of("invoices")];
+
+const ORDERS: Layout = table! {
+    "ORDER": number("number"),
+    "ID": text("id"),
+    "DATED": time("created_at"),
+};
+
+const INVOICES: Layout = table! {
+    "INVOICE": text("number"),
+    "ORDER ID": text("order_id"),
+    "DATED": time("issued_at"),
 };
 
 const CLOCKS: View = &[Layout::several(typed!(tables))];

@@ -45,6 +45,7 @@ pub mod providers;
 pub mod reports;
 mod request;
 pub mod returns;
+pub mod rewind;
 pub mod services;
 pub mod settings;
 pub mod setup;

@@ -915,6 +915,7 @@ const WANT_NONE: &[&str] = &[
     "retry_notification",
     "retry_sms",
     "revoke_token",
+    "rewind_time",
     "roll_back_theme",
     "rotate_authority",
     "rotate_signing_key",

@@ -7,9 +7,9 @@ use shopnode_api_types::Empty;
 use shopnode_api_types::cache::CacheView;
 use shopnode_api_types::cluster::{
     AdoptConfigInput, AuthoritiesView, AuthorityView, ClocksView, ClusterView, ConfigChangeInput, ConfigView,
-    FinalizeUpgradeInput, FindingsView, JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery,
-    LeaderView, NodeId, NodeView, PreferredZonesInput, PreferredZonesView, RetireAuthorityInput,
-    TestAlertResult, TransferInput, UpgradeHoldInput, UpgradeView,
+    FinalizeUpgradeInput, FindingsView, FutureRecordsView, JoinTokenCreated, JoinTokenInput, JoinTokenView,
+    JoinTokensQuery, LeaderView, NodeId, NodeView, PreferredZonesInput, PreferredZonesView,
+    RetireAuthorityInput, RewindTimeInput, TestAlertResult, TransferInput, UpgradeHoldInput, UpgradeView,
 };
 use shopnode_api_types::read_model::{ReadModelCheckView, ReadModelRebuildView};
 
@@ -69,10 +69,21 @@ operations! {
     /// Confirms that a node's clock is correct, and makes that node the leader.
     ///
     /// Use this when the cluster rejects all commands (`clock_ahead`) because the voters' clocks disagree or too few voters
-    /// respond, or after the finding `time_doubted`. The confirmation lasts until that node stops. The shop's time never moves back before a confirmed time, so
-    /// check the clock first.
+    /// respond, or after the finding `time_doubted`. The confirmation lasts until that node stops.
+    /// Orders and invoices keep the dates that they get, so check the clock first.
     ConfirmClock: POST "/admin/v1/cluster/nodes/{id}/confirm-clock", Policy::only(ClusterWrite).recent(),
         (Named<NodeId>, MaybeJson<Empty>) -> 200 "The current time on each node": ClocksView;
+
+    /// Sets the shop's time back to that of the nodes' clocks, after a clock that was ahead.
+    ///
+    /// Orders and invoices keep their dates. Staff who signed in at the wrong time are signed out. The request is
+    /// rejected while the clocks differ, or while a payment, a refund or a label waits for its provider's response.
+    RewindTime: POST "/admin/v1/cluster/clocks/rewind", Policy::only(ClusterWrite).recent(),
+        (MaybeJson<RewindTimeInput>) -> 200 "The records that are dated in the future": FutureRecordsView;
+
+    /// Returns the orders and invoices that are dated in the future.
+    GetFutureRecords: GET "/admin/v1/cluster/clocks/future-records", Policy::only(ClusterRead),
+        () -> 200 "The records that are dated in the future": FutureRecordsView;
 
     /// Lists problems across the cluster that need an operator's attention, each with a command to fix it.
     ///

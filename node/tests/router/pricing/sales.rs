@@ -40,6 +40,31 @@ async fn products_show_the_price_that_an_order_gets_while_the_shops_time_is_ahea
 }
 
 #[tokio::test]
+async fn a_rewind_returns_prices_and_orders_to_the_real_date() {
+    const REWIND: &str = "POST /admin/v1/cluster/clocks/rewind";
+    const DAY_MS: u64 = 86_400_000;
+    let mut shop = Shop::with(&[]).await;
+    shop.harness.core.active_version.store(shop::VERSIONS.most, Ordering::Relaxed);
+    let tomorrow = shop.harness.app.clock.now().plus_millis(DAY_MS);
+    shop.add(4900, 1, json!({"price_rules": [{"list": "autumn", "price": eur(3920), "from": tomorrow}]}))
+        .await;
+    let price = async || {
+        let product = shop.harness.call("GET /store/v1/products/s0", &[], "").await.expect(200);
+        product["variants"][0]["current_prices"][0]["price"].clone()
+    };
+    shop.harness.core.ahead_ms.store(300 * DAY_MS, Ordering::Relaxed);
+    let misdated = shop.order(json!({})).await;
+    assert_eq!(price().await, eur(3920));
+
+    shop.send(REWIND, json!({})).await.expect(409);
+    let listed = shop.send(REWIND, json!({"unsynchronized": true})).await.expect(200);
+    assert_eq!(listed["orders"][0]["id"], misdated["id"]);
+    assert_eq!(price().await, eur(4900));
+    assert_eq!(shop.total().await, 4900);
+    assert_eq!(shop.get("/admin/v1/cluster/clocks/future-records").await["orders"], listed["orders"]);
+}
+
+#[tokio::test]
 async fn a_sale_is_listed_under_discounts_and_on_its_product() {
     let mut shop = Shop::with(&[]).await;
     let product = format!("products/{}", id(&shop.add(4900, 1, json!({})).await));

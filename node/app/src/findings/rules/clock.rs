@@ -37,7 +37,7 @@ fn refused(leader: &ClockView) -> Option<FindingView> {
 fn shop_ahead(leader: &ClockView) -> Option<FindingView> {
     let behind_ms = leader.ahead_ms?.min(0).unsigned_abs();
     let cause = format!("the shop's time is {} ahead of the clock of node {}", span(behind_ms), leader.node);
-    (behind_ms > MAX_ERROR_MS).then(|| finding("shop_time_ahead", None, cause, "shopctl clock list"))
+    (behind_ms > MAX_ERROR_MS).then(|| finding("shop_time_ahead", None, cause, "shopctl clock rewind"))
 }
 
 fn doubted(leader: &ClockView) -> Option<FindingView> {

@@ -6,6 +6,7 @@ mod config;
 mod floating;
 mod health;
 mod leader;
+mod rewind;
 mod upgrade;
 mod view;
 
@@ -26,6 +27,7 @@ pub use config::*;
 pub use floating::*;
 pub use health::*;
 pub use leader::*;
+pub use rewind::*;
 pub use upgrade::*;
 pub use view::*;
 

@@ -137,7 +137,7 @@ pub struct DigestView {
 /// All clocks of the cluster at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClocksView {
-    /// The time of the last command. The shop's time is never earlier than this.
+    /// The time of the last command. The shop's time continues from it.
     pub shop_time: Timestamp,
     /// The node id of the leader, whose clock sets the shop's time; null while there is none.
     pub leader: Option<u64>,

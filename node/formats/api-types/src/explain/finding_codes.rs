@@ -47,7 +47,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "shop_time_ahead",
         "The shop's time is ahead of the leader's clock",
-        "If that clock is behind, correct it and restart the node. Otherwise a clock was ahead earlier. The shop's time then runs at seven eighths of its speed until the clock has caught up. Orders, invoices and prices follow the shop's time.",
+        "If that clock is behind, correct it and restart the node. Otherwise a clock was ahead earlier. The shop's time then runs at seven eighths of its speed until the clock has caught up. Orders, invoices and prices follow the shop's time. `shopctl clock rewind` returns it to the real date at once.",
     ),
     page(
         "disk_low",
