@@ -15,6 +15,9 @@ use crate::cluster_clocks::{DAY, off};
 const SKU: &str = "TEA-1";
 const PRICE: u64 = 999;
 const LIFETIME: u64 = 3 * 365 * DAY;
+/// No server listens there. The feed is trimmed only up to the last event that queued an email, or by the thousand.
+const MAIL: [(&str, &str); 2] =
+    [("SHOPNODE_MAIL__SMTP_URL", "smtp://127.0.0.1:1"), ("SHOPNODE_MAIL__FROM", "shop@example.com")];
 
 /// A paid order's invoice, as it was on its day.
 struct Sale {
@@ -29,7 +32,7 @@ fn a_shop_lives_through_three_years() -> Result<()> {
     with_network(|network| async move {
         let leaps: u64 = soak::size(3, 36);
         let destination = Destination::new()?;
-        let mut cluster = Cluster::start(network.clone(), 1, &[]).await?;
+        let mut cluster = Cluster::start(network.clone(), 1, &MAIL).await?;
         let admin = cluster.admin(0);
         open(&admin).await?;
         let mut sales = vec![sell(&admin, 1).await?];
@@ -38,6 +41,10 @@ fn a_shop_lives_through_three_years() -> Result<()> {
             .served(&format!("/admin/v1/orders/{shipped}/fulfilments"), Some(&json!({})))
             .await?
             .expect(201)?;
+        wait::until("an email about the first order", Duration::from_secs(60), || async {
+            get(&admin, "notifications").await.ok()?["data"].get(0).map(drop)
+        })
+        .await?;
         let unpaid = give_up(&admin).await?;
         for leap in 1..=leaps {
             if leap == leaps {
@@ -90,8 +97,8 @@ async fn give_up(admin: &Api) -> Result<String> {
     order.as_object_mut().context("an object")?.remove("payment");
     let order = admin.with_token(None).served("/store/v1/orders", Some(&order)).await?.expect(201)?;
     let id = order["id"].as_str().context("an id")?;
-    let canceled =
-        admin.served(&format!("/admin/v1/orders/{id}/cancel"), Some(&json!({}))).await?.expect(200)?;
+    admin.served(&format!("/admin/v1/orders/{id}/cancel"), Some(&json!({}))).await?.expect(200)?;
+    let canceled = get(admin, &format!("orders/{id}")).await?;
     ensure!(canceled["shipping_address"].is_object(), "{canceled:#}");
     Ok(id.to_owned())
 }
