@@ -190,7 +190,7 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
         .chain(DestinationFault::ALL.map(DestinationFault::name))
         .chain(actions.chain(trade::CONSEQUENCES).chain(trade::CONNECTED_RESULTS).map(str::to_owned))
         .chain(trade::UPLOADS.map(str::to_owned))
-        .chain([trade::REVOCATION.to_owned()])
+        .chain([trade::REVOCATION, scenario::REWIND].map(str::to_owned))
         .chain(scenario::OBSERVED.map(str::to_owned))
         .chain(datagrams)
         .collect();
@@ -325,6 +325,7 @@ fn on_processes(
         heals_each,
         spared: options.spare_one.then_some(0),
         disasters: Vec::new(),
+        has_wrong_year: false,
     };
     let result = with_network(|network| async {
         let platform = Real::new(&program, home.path(), disks.clone(), network)?;

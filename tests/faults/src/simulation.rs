@@ -23,6 +23,8 @@ use crate::scenario::{self, Counts, DestinationFault, Fault, Plan};
 const FAULTS_PER_SEED: usize = 6;
 /// One in this many seeds ends with two restores.
 const SEEDS_PER_DISASTER: u64 = 3;
+/// One in this many ends with a wrong year.
+const SEEDS_PER_WRONG_YEAR: u64 = 5;
 /// The planted bugs that only a restore reveals.
 const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];
 /// The planted bugs that need a plan which few seeds draw. They always get their short plan.
@@ -200,6 +202,7 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
         Plan {
             seed,
             disasters: Vec::from_iter(disaster),
+            has_wrong_year: false,
             nodes,
             is_old: false,
             connects: connects(bug),
@@ -229,6 +232,7 @@ fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fa
         Plan {
             seed,
             disasters,
+            has_wrong_year: bug.is_none() && seed % SEEDS_PER_WRONG_YEAR == 1,
             nodes,
             is_old: faults.contains(&Fault::Upgrade),
             connects: connects(bug),

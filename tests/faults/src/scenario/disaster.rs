@@ -280,7 +280,7 @@ impl<P: Platform> Scenario<P> {
     }
 
     /// Returns an order once its card is charged or authorized.
-    async fn buy(&mut self, capture: &str) -> Result<Value> {
+    pub(super) async fn buy(&mut self, capture: &str) -> Result<Value> {
         let order = self.place("card_ok", capture).await?;
         self.wait_for(&path_of(&order), |order| order["status"] == "open").await?;
         Ok(order)
@@ -296,7 +296,7 @@ impl<P: Platform> Scenario<P> {
         self.write("/store/v1/orders", order).await
     }
 
-    async fn write(&mut self, path: &str, body: Value) -> Result<Value> {
+    pub(super) async fn write(&mut self, path: &str, body: Value) -> Result<Value> {
         let response = self.insist(Method::POST, path, body).await?;
         anyhow::ensure!(response.status < 300, "{path}: {}", response.text);
         Ok(response.json())

@@ -298,13 +298,21 @@ impl<P: Platform> Scenario<P> {
 
     /// Restarts one node, or all, with a clock that is wrong by more than a certificate lasts.
     fn leap_far(&mut self, machine: usize) -> Result<()> {
-        let length_ms = self.random.between(40 * DAY_MS, 730 * DAY_MS) as i64;
+        let length_ms = self.far_leap_ms();
         let ahead_ms = self.pick(&[length_ms, -length_ms]);
-        // A majority that is ahead is believed. That ends the clients' idempotency keys, which the invariants rely on.
+        // All clocks leap ahead only in `wrong_year.rs`.
         let strikes_all = ahead_ms < 0 && self.random.chance(500);
         let machines = if strikes_all { self.members() } else { vec![machine] };
+        self.restart_with_clocks(&machines, ahead_ms)
+    }
+
+    pub(super) fn far_leap_ms(&mut self) -> i64 {
+        self.random.between(40 * DAY_MS, 730 * DAY_MS) as i64
+    }
+
+    pub(super) fn restart_with_clocks(&mut self, machines: &[usize], ahead_ms: i64) -> Result<()> {
         self.say(format!("the clocks of {machines:?} leap by {ahead_ms} ms"));
-        for machine in machines {
+        for &machine in machines {
             self.platform.set_clock(machine, ahead_ms);
             self.slots[machine].has_wrong_clock = true;
             self.kill(machine)?;

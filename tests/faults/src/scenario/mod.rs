@@ -5,6 +5,7 @@ mod disaster;
 mod faults;
 mod lasting;
 mod operator;
+mod wrong_year;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,6 +23,7 @@ pub use self::disaster::DestinationFault;
 pub use self::faults::Fault;
 pub use self::lasting::OBSERVED;
 use self::operator::Slot;
+pub use self::wrong_year::REWIND;
 use crate::disk::Disks;
 use crate::invariants::usage_levels_off::{self, Usage};
 use crate::invariants::{
@@ -58,6 +60,8 @@ pub struct Plan {
     pub spared: Option<usize>,
     /// With any, the shop makes backups. At the end each strikes, all machines are lost, and the shop is restored.
     pub disasters: Vec<DestinationFault>,
+    /// Whether the run ends with a leap of all clocks into the future, and the way back.
+    pub has_wrong_year: bool,
 }
 
 struct Scenario<P> {
@@ -150,6 +154,9 @@ pub async fn run<P: Platform>(
     levels_off?;
     for fault in plan.disasters {
         scenario.survive(fault, &passphrase).await.with_context(|| format!("after {}", fault.name()))?;
+    }
+    if plan.has_wrong_year && !scenario.is_old {
+        scenario.return_from_a_wrong_year().await.context("in a wrong year")?;
     }
     Ok(trade.history.borrow().counts.clone())
 }

@@ -137,6 +137,10 @@ impl<P: Platform> Scenario<P> {
     /// Heals, repairs a broken node, and waits until every member serves.
     pub(super) async fn recover(&mut self) -> Result<()> {
         self.heal().await?;
+        self.until_all_serve().await
+    }
+
+    pub(super) async fn until_all_serve(&mut self) -> Result<()> {
         self.until("all nodes to serve", RECOVER_WITHIN, async |scenario| {
             let mut all_serve = true;
             for machine in scenario.members() {

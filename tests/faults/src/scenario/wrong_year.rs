@@ -1,0 +1,86 @@
+//! All clocks leap far ahead, the shop sells, and an admin returns it to the real date.
+//!
+//! This comes last in a run, because such a leap ends the idempotency keys that the other checks rely on.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::Scenario;
+use super::operator::RECOVER_WITHIN;
+use crate::invariants::{Evidence, each, one_charge};
+use crate::platform::Platform;
+use crate::trade::text;
+
+/// The count of these runs.
+pub const REWIND: &str = "rewind";
+/// Long enough for the leader to cancel overdue orders, if it would.
+const WRONG_FOR: Duration = Duration::from_secs(5);
+
+impl<P: Platform> Scenario<P> {
+    pub(super) async fn return_from_a_wrong_year(&mut self) -> Result<()> {
+        let before = self.statuses().await?;
+        let view = self.view().await?;
+        let voters = Vec::from_iter(each(&view, "nodes").filter(|node| node["role"] == "voter"));
+        let ahead_ms = self.far_leap_ms();
+        self.restart_with_clocks(&self.members(), ahead_ms)?;
+        self.until_all_serve().await?;
+        if let [voter] = voters[..] {
+            // Its admin confirms the wrong clock, which also lets overdue orders end.
+            let path = format!("/admin/v1/cluster/nodes/{}/confirm-clock", voter["id"]);
+            self.write(&path, json!({})).await?;
+        }
+        let misdated = self.buy("automatic").await?;
+        self.wait(WRONG_FOR).await?;
+
+        self.recover().await?;
+        let future = self.rewind().await?;
+        ensure!(
+            each(&future, "orders").map(|order| &order["id"]).eq([&misdated["id"]]),
+            "only {} is dated in the future, but the list is {future}",
+            misdated["id"]
+        );
+        let next = self.buy("automatic").await?;
+        ensure!(
+            text(&next, "created_at")[..7] < text(&misdated, "created_at")[..7],
+            "an order is still dated in the future: {next}"
+        );
+
+        let after = self.statuses().await?;
+        for (id, status) in before {
+            let now = after.get(&id).with_context(|| format!("no_write_lost: {id} is lost"))?;
+            ensure!(
+                *now == status || voters.len() == 1,
+                "a doubtful leap has made {id} {now}; it was {status}"
+            );
+        }
+        self.trade.count(REWIND, 1);
+        Ok(())
+    }
+
+    /// Repeats the command while it is rejected for a call to a provider, as the manual says.
+    async fn rewind(&mut self) -> Result<Value> {
+        let mut last = Value::Null;
+        let waited = self.until("the rewind", RECOVER_WITHIN, async |scenario| {
+            let response =
+                scenario.insist(Method::POST, "/admin/v1/cluster/clocks/rewind", json!({})).await?;
+            last = response.json();
+            Ok(response.status == 200)
+        });
+        waited.await.with_context(|| last.to_string())?;
+        Ok(last)
+    }
+
+    /// Returns the status of each order, and checks that none was charged twice.
+    async fn statuses(&mut self) -> Result<BTreeMap<String, String>> {
+        let mut evidence = Evidence::begin(&self.trade.any_node()?, &self.providers).await?;
+        // A restore may have lost orders.
+        evidence.ledger.retain(|id, _| evidence.orders.iter().any(|order| order["id"] == *id));
+        one_charge::check(&evidence)?;
+        let status = |order| (text(order, "id").to_owned(), text(order, "status").to_owned());
+        Ok(evidence.orders.iter().map(status).collect())
+    }
+}
