@@ -62,7 +62,7 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
     ("token", "created revoked"),
     ("authority", "added retired"),
     ("autopilot", "updated"),
-    ("cluster", "upgraded"),
+    ("cluster", "upgraded time_rewound"),
 ];
 
 /// Returns the patterns as they are stored. One that no event can match is an error, because nothing would arrive.
