@@ -84,7 +84,7 @@ impl History {
     }
 
     pub(super) fn start(&self) -> Option<Point> {
-        self.backups.first().map(|(point, _)| *point)
+        start_of(&self.backups, self.end())
     }
 
     pub(super) fn end(&self) -> Option<Point> {
@@ -135,6 +135,14 @@ impl History {
         }
         Ok(None)
     }
+}
+
+/// Returns the point of a timeline's first backup. If the shop's time was set back after it, its own time is wrong, and
+/// it gets the earliest one that follows. Otherwise it would count as newer than the timelines that replace it.
+pub(super) fn start_of(backups: &[(Point, Source)], end: Option<Point>) -> Option<Point> {
+    let first = backups.first()?.0;
+    let later = backups.iter().map(|(point, _)| *point).chain(end).filter(|point| point.index > first.index);
+    Some(Point { index: first.index, at: later.map(|point| point.at).fold(first.at, Timestamp::min) })
 }
 
 /// Returns the content of a destination, and warnings about files that cannot be used.

@@ -3,7 +3,7 @@
 use shop::Timestamp;
 
 use super::Point;
-use super::contents::{Contents, History, history_of};
+use super::contents::{Contents, History, history_of, start_of};
 use super::timeline::{Run, Timeline};
 use crate::error::BackupError;
 use crate::manifest::Manifest;
@@ -189,7 +189,7 @@ impl Plan {
 
     /// Returns the point of the timeline's first backup.
     pub fn start(&self) -> Option<Point> {
-        self.backups.first().map(|(point, _)| *point)
+        start_of(&self.backups, Some(self.end))
     }
 
     /// Returns the plan for another point of the timeline, or for its first backup if that is later.
@@ -197,5 +197,35 @@ impl Plan {
     pub fn nearest(&self, until: Until) -> Plan {
         let later = self.start().filter(|first| !until.includes(*first));
         Plan { until: later.map_or(until, |first| Until::Index(first.index)), file: None, ..self.clone() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::{Contents, History, Point, Timeline, Timestamp, Until};
+    use crate::store::BackupStore;
+
+    fn day(number: u64) -> Timestamp {
+        Timestamp::from_millis(number * 86_400_000)
+    }
+
+    /// Returns a timeline with a backup on each of these days.
+    fn history(name: &str, first_index: u64, days: &[u64]) -> History {
+        let store = BackupStore::existing_directory(Path::new("backups"));
+        let points = (first_index..).zip(days).map(|(index, number)| Point { index, at: day(*number) });
+        let backups = Vec::from_iter(points.map(|point| (point, store.source("backup"))));
+        History { timeline: Timeline { store, name: name.to_owned() }, backups, log_end: None }
+    }
+
+    #[test]
+    fn a_timeline_that_began_at_a_wrong_date_has_its_place_by_the_real_one() {
+        let shop = vec![history("a", 10, &[1, 2]), history("b", 20, &[400, 3, 5]), history("c", 30, &[6, 7])];
+        let contents = Contents { shops: vec![shop], warnings: Vec::new() };
+        let chosen = |until| contents.plan(None, until).unwrap().timeline.name;
+        assert_eq!(chosen(Until::Time(day(2))), "a");
+        assert_eq!(chosen(Until::Time(day(4))), "b");
+        assert_eq!(chosen(Until::End), "c");
     }
 }
