@@ -169,9 +169,13 @@ impl BackupService {
                 .as_ref()
                 .is_some_and(|manifest| *clusters.entry(manifest.cluster_id.clone()).or_insert_with(is_own))
         };
+        // Names sort by time, so backups from a clock that was ahead would push the new one out.
+        let is_misdated = |other: &Manifest| {
+            other.index < manifest.index && other.created_at.parse::<Timestamp>().is_ok_and(|at| at > now)
+        };
         // Only logged, because the new backup is complete. Credentials without the right to delete are a good
         // idea.
-        let others = backups.prune(self.settings.keep as usize, is_own).inspect_err(|error| {
+        let others = backups.prune(self.settings.keep as usize, is_own, is_misdated).inspect_err(|error| {
             tracing::warn!(code = error.code(), %error, "older backups were not removed");
         });
         Ok((name, manifest, others.unwrap_or(0)))

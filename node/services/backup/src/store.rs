@@ -182,7 +182,7 @@ impl BackupStore {
     }
 
     /// Removes all but the newest `keep` of the backups that `is_own` selects (0: removes none). Returns how many others
-    /// there are.
+    /// there are. Those that `is_misdated` selects count as the oldest.
     ///
     /// # Errors
     /// When the place cannot be read or a backup not be removed.
@@ -190,11 +190,13 @@ impl BackupStore {
         &self,
         keep: usize,
         is_own: impl FnMut(&StoredBackup) -> bool,
+        is_misdated: impl Fn(&Manifest) -> bool,
     ) -> Result<usize, BackupError> {
         if keep == 0 {
             return Ok(0);
         }
-        let (own, others): (Vec<_>, Vec<_>) = self.list(None, usize::MAX)?.into_iter().partition(is_own);
+        let (mut own, others): (Vec<_>, Vec<_>) = self.list(None, usize::MAX)?.into_iter().partition(is_own);
+        own.sort_by_key(|stored| stored.manifest.as_ref().is_some_and(&is_misdated));
         self.remove(&own.iter().skip(keep).map(|old| old.name.file()).collect::<Vec<_>>())?;
         Ok(others.len())
     }
@@ -315,10 +317,10 @@ mod tests {
         let half = std::fs::File::open(home.path().join("backups/x.unfinished")).unwrap();
         half.set_modified(std::time::UNIX_EPOCH).unwrap();
         backups.tidy("").unwrap();
-        backups.prune(0, |_| true).unwrap();
-        assert_eq!(backups.prune(2, |stored| stored.name != name(1)).unwrap(), 1);
+        backups.prune(0, |_| true, |_| false).unwrap();
+        assert_eq!(backups.prune(2, |stored| stored.name != name(1), |_| false).unwrap(), 1);
         assert!(backups.find(&name(1)).is_ok() && backups.find(&name(2)).is_err());
-        backups.prune(2, |_| true).unwrap();
+        backups.prune(2, |_| true, |_| false).unwrap();
         let left: Vec<_> = backups.list(None, 10).unwrap().into_iter().map(|stored| stored.name).collect();
         assert_eq!(left, [name(4), name(3)]);
         assert_eq!(backups.list(Some(&name(4)), 10).unwrap().len(), 1);

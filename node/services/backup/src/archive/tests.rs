@@ -482,3 +482,26 @@ async fn a_manual_backup_of_this_shop_is_reported_once_it_outlives_the_archive()
     })
     .await;
 }
+
+#[tokio::test]
+async fn backups_with_a_wrong_date_make_room_for_a_new_one() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let service = &cluster.writer.service;
+        let files = Arc::new(BlobStore::open(cluster.home.path()).unwrap());
+        let state = state_without(&[]);
+        let create = |index: u64, now: Timestamp| {
+            service.create(&state, &files, |_| files.clone(), |_| Ok(index), 12, now, |_, _| true).unwrap().0
+        };
+        let keep = u64::from(service.settings.keep);
+        for index in 1..=keep {
+            create(index, day(300));
+        }
+        let new = create(keep + 1, day(1));
+        let left = cluster.writer.timeline.store.list(None, usize::MAX).unwrap();
+        assert_eq!(left.len() as u64, keep);
+        assert!(left.iter().any(|stored| stored.name == new));
+    })
+    .await;
+}

@@ -139,7 +139,7 @@ async fn lists_have_pages_and_old_backups_go() {
         };
         assert_eq!(names(None), [name(5), name(4)]);
         assert_eq!(names(Some(&name(4))), [name(3), name(2)]);
-        backups.prune(2, |_| true).unwrap();
+        backups.prune(2, |_| true, |_| false).unwrap();
         assert_eq!(names(Some(&name(5))), [name(4)]);
         assert_eq!(server.stored().objects.len(), 5);
     })
