@@ -89,6 +89,17 @@ mod tests {
     }
 
     #[test]
+    fn an_unpaid_order_from_before_the_wrong_date_keeps_its_hold() {
+        let mut desk = desk();
+        let id = desk.place(lines(&[("TEA-1", 1)]));
+        let placed = desk.order(id);
+        let to = desk.harness.now();
+        desk.harness.pass_millis(20 * DAY_MS);
+        desk.harness.ok(RewindTime { to });
+        assert_eq!(desk.order(id).hold, placed.hold);
+    }
+
+    #[test]
     fn orders_are_found_by_number_before_and_after_the_wrong_date() {
         let mut desk = desk();
         let mut ids = vec![desk.place(lines(&[("CUP-1", 1)]))];

@@ -80,7 +80,9 @@ fn shift(order: &mut Order, rewind: Rewind) {
             rewind.shift(&mut sent.touched_at);
         }
     };
-    if let Hold::Active { expires_at } = &mut order.hold {
+    // The deadlines of an order that has not changed at the wrong time are right. Moved back, they would all have passed.
+    let has_wrong_deadlines = order.updated_at > rewind.to;
+    if has_wrong_deadlines && let Hold::Active { expires_at } = &mut order.hold {
         rewind.shift(expires_at);
     }
     for attempt in &mut order.attempts {
@@ -90,7 +92,7 @@ fn shift(order: &mut Order, rewind: Rewind) {
         }
         rewind.shift(&mut attempt.created_at);
         rewind.shift(&mut attempt.updated_at);
-        if let Some(until) = &mut attempt.act_until {
+        if has_wrong_deadlines && let Some(until) = &mut attempt.act_until {
             rewind.shift(until);
         }
         shift_sent(&mut attempt.sent);
