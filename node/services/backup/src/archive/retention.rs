@@ -24,10 +24,22 @@ pub(super) fn expired(backups: &[Point], settings: &Settings, now: Timestamp) ->
     // A restore of the oldest moment starts from the backup before it.
     let start = backups.iter().rposition(|backup| is_beyond_days(backup.at, settings, now));
     let Some(start) = start else { return Expired::default() };
-    let mut kept = first_of_each(backups, week, settings.keep_weeks, now);
-    kept.extend(first_of_each(backups, month, settings.keep_months, now));
+    let dated = without_misdated(backups);
+    let mut kept = first_of_each(&dated, week, settings.keep_weeks, now);
+    kept.extend(first_of_each(&dated, month, settings.keep_months, now));
     let older = backups[..start].iter().copied();
     Expired { backups: older.filter(|backup| !kept.contains(backup)).collect(), log: backups[start].index }
+}
+
+/// Leaves out the backups after which the shop's time was set back by more than a day. Each would be kept as the first
+/// of a month that has not begun.
+fn without_misdated(backups: &[Point]) -> Vec<Point> {
+    let mut dated = Vec::<Point>::new();
+    for backup in backups {
+        dated.retain(|earlier| earlier.at <= backup.at.plus_millis(DAY_MILLIS));
+        dated.push(*backup);
+    }
+    dated
 }
 
 /// Returns the time by which backups expire. It lags behind `now` while that would leave fewer of the newest `backups`
@@ -130,6 +142,14 @@ mod tests {
             assert!(day < 106 || backups.len() >= 7, "{day}: {backups:?}");
         }
         assert_eq!(backups[0].index, 477);
+    }
+
+    #[test]
+    fn a_backup_with_a_wrong_date_expires_with_those_around_it() {
+        let backups = [(1, 4), (2, 300), (3, 5), (4, 6)]
+            .map(|(index, day)| Point { index, at: Timestamp::from_millis(day * DAY_MILLIS) });
+        let found = expired(&backups, &Settings::default(), Timestamp::from_millis(14 * DAY_MILLIS));
+        assert_eq!(found.backups, [backups[1], backups[2]]);
     }
 
     #[test]
