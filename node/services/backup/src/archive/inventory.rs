@@ -104,7 +104,8 @@ impl ArchiveWriter {
         let inventory = &self.inventory;
         let run = timeline.runs()?.pop();
         let images = self.images()?;
-        let proven_at = timeline.proofs()?.into_iter().map(|proof| proof.at).max();
+        // By index, because an earlier test has a later time if the shop's time was set back.
+        let proven_at = timeline.proofs()?.pop().map(|proof| proof.at);
         let failed_test = self.failed_test()?;
         let mut survey = Survey { backup: None, reach: None, run, proven_at, failed_test, fault: None };
         inventory.lock().needed.clear();

@@ -208,6 +208,20 @@ async fn a_shop_counts_as_running_only_if_it_changes_during_the_restore() {
 }
 
 #[tokio::test]
+async fn a_survey_finds_the_last_proof_after_the_time_was_set_back() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let timeline = &cluster.writer.timeline;
+        for proof in [Point { index: 1, at: day(300) }, Point { index: 2, at: day(1) }] {
+            timeline.store.put(&timeline.proof_path(proof), b"proof".to_vec()).unwrap();
+        }
+        assert_eq!(cluster.writer.survey().unwrap().proven_at, Some(day(1)));
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_survey_finds_the_last_failed_test() {
     let (_server, port) = Server::start().await;
     off(move || {
