@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes};
 
 use crate::ctx::Ctx;
+use crate::payment::gift_card_history;
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 use crate::{label, staff, table, user};
@@ -48,6 +49,7 @@ impl Rewind {
         orders::rewind(ctx, self)?;
         label::rewind(ctx, self)?;
         waits::rewind(ctx, self)?;
+        gift_card_history::rewind(ctx)?;
         staff::rewind(ctx.tx, self.to)?;
         user::remove_codes_after(ctx.tx, self.to)?;
         if rewound_from(&*ctx.tx)? < Some(self.from) {

@@ -1,7 +1,7 @@
 //! When gift cards were disabled, renewed or revoked. The books need it to tell what the cards were worth on a past day.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, Span};
 
 use crate::ctx::Ctx;
 use crate::ids::GiftCardId;
@@ -9,6 +9,9 @@ use crate::payment::gift_card::GiftCard;
 use crate::table;
 use crate::time::Timestamp;
 use crate::version::GIFT_CARD_HISTORY_SINCE;
+
+/// How many changes a rewind reads.
+const MAX_REWOUND: usize = 20_000;
 
 table!(
     /// The validity that a card had until each change. Payments and their refunds have their own times, and are not here.
@@ -38,6 +41,24 @@ pub(crate) fn record(ctx: &mut Ctx<'_, '_>, id: GiftCardId, card: &GiftCard) -> 
     // After an earlier change in the same millisecond, the card's validity has lasted no time.
     if ctx.active_version >= GIFT_CARD_HISTORY_SINCE && !ctx.tx.contains::<GiftCardHistory>(&key)? {
         ctx.tx.put::<GiftCardHistory>(&key, &Validity::of(card))?;
+    }
+    Ok(())
+}
+
+/// Dates the changes that lie after the shop's time to now. Otherwise later changes would sort before them, and the books
+/// would apply a wrong validity to past days.
+pub(crate) fn rewind(ctx: &mut Ctx<'_, '_>) -> Result<(), Fault> {
+    let all = ctx.tx.scan::<GiftCardHistory>(Span::all()).take(MAX_REWOUND).collect::<Result<Vec<_>, _>>()?;
+    for ((id, at), validity) in all {
+        if at <= ctx.now {
+            continue;
+        }
+        ctx.tx.delete::<GiftCardHistory>(&(id, at))?;
+        // A card's first change has the validity from before all of them.
+        let key = (id, ctx.now);
+        if !ctx.tx.contains::<GiftCardHistory>(&key)? {
+            ctx.tx.put::<GiftCardHistory>(&key, &validity)?;
+        }
     }
     Ok(())
 }

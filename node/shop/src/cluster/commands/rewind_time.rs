@@ -35,13 +35,18 @@ impl Execute for RewindTime {
 
 #[cfg(test)]
 mod tests {
+    use storage::{Read, Span};
+
     use super::RewindTime;
     use crate::codes::Code;
     use crate::lease::AcquireLease;
     use crate::order::testing::{Desk, QUEUE, fence, lines};
     use crate::order::{Hold, by_number, payment_id};
-    use crate::payment::{Operation, PaymentStatus, Step, next_step};
+    use crate::payment::gift_card::{GiftCode, by_code};
+    use crate::payment::gift_card_history::GiftCardHistory;
+    use crate::payment::{DisableGiftCard, IssueGiftCard, Operation, PaymentStatus, Step, next_step};
     use crate::version::VERSIONS;
+    use crate::{Currency, Money};
 
     const DAY_MS: u64 = 86_400_000;
 
@@ -97,6 +102,25 @@ mod tests {
         desk.harness.pass_millis(20 * DAY_MS);
         desk.harness.ok(RewindTime { to });
         assert_eq!(desk.order(id).hold, placed.hold);
+    }
+
+    #[test]
+    fn changes_of_a_gift_card_at_the_wrong_date_count_from_the_rewind() {
+        let mut desk = desk();
+        let code = GiftCode { hash: "card".into(), ending: "card".into() };
+        desk.harness.ok(IssueGiftCard { code, amount: Money::new(5_000, Currency::EUR), expires_at: None });
+        let (id, _) = by_code(&desk.harness.view(), "card", "").unwrap();
+        let to = desk.harness.now();
+        for _ in 0..2 {
+            desk.harness.pass_millis(100 * DAY_MS);
+            desk.harness.ok(DisableGiftCard { id });
+        }
+        desk.harness.ok(RewindTime { to });
+        let view = desk.harness.view();
+        let history = view.scan::<GiftCardHistory>(Span::all()).collect::<Result<Vec<_>, _>>().unwrap();
+        assert_eq!(history.len(), 1);
+        assert_eq!(history[0].0, (id, to));
+        assert!(!history[0].1.is_disabled);
     }
 
     #[test]
