@@ -11,6 +11,8 @@ use shopnode_telemetry::store::{Condition, Kind, Query, Wanted};
 use crate::names::Nameable;
 
 const MAX_RECORDS: usize = 1_000;
+/// Where a search without an end stops. Later records are from a clock that was ahead, and would hide the newest ones.
+const MAX_AHEAD_US: u64 = 86_400_000_000;
 
 /// Returns the query without the conditions of [`subject_conditions`].
 pub fn store_query(params: &SearchQuery, kind: Kind) -> Result<Query, Problem> {
@@ -20,7 +22,7 @@ pub fn store_query(params: &SearchQuery, kind: Kind) -> Result<Query, Problem> {
     }
     let mut query = Query::newest(kind, limit);
     query.since_us = moment("since", &params.since)?.unwrap_or(query.since_us);
-    query.until_us = moment("until", &params.until)?.unwrap_or(query.until_us);
+    query.until_us = moment("until", &params.until)?.unwrap_or_else(|| wall_us() + MAX_AHEAD_US);
     if params.oldest_first == Some(true) {
         query.wanted = Wanted::Oldest(limit);
         query.since_us = query.since_us.max(params.cursor.map_or(0, |last_us| last_us.saturating_add(1)));
@@ -103,7 +105,18 @@ pub fn duration_us(text: &str) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::duration_us;
+    use super::{Kind, MAX_AHEAD_US, SearchQuery, duration_us, store_query, wall_us};
+
+    #[test]
+    fn records_of_a_wrong_date_are_found_only_on_request() {
+        let until_us = |until: Option<&str>| {
+            let params = SearchQuery { until: until.map(str::to_owned), ..SearchQuery::default() };
+            store_query(&params, Kind::Logs).unwrap().until_us
+        };
+        let wrong_us = wall_us() + 20 * MAX_AHEAD_US;
+        assert!(until_us(None) < wrong_us);
+        assert!(until_us(Some("2999-01-01")) > wrong_us);
+    }
 
     #[test]
     fn a_duration_has_a_unit_for_each_number() {
