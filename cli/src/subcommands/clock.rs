@@ -29,7 +29,8 @@ pub const NOUN: Verb = noun! {
     "future" => read(op::GetFutureRecords).shows(FUTURE_RECORDS);
 };
 
-const FUTURE_RECORDS: View = &[ORDERS.of("orders"), INVOICES.of("invoices")];
+const FUTURE_RECORDS: View =
+    &[ORDERS.of("orders"), INVOICES.of("invoices"), Layout::several(typed!(omission))];
 
 const ORDERS: Layout = table! {
     "ORDER": number("number"),
@@ -42,6 +43,18 @@ const INVOICES: Layout = table! {
     "ORDER ID": text("order_id"),
     "DATED": time("issued_at"),
 };
+
+#[derive(Debug, Deserialize)]
+struct FutureRecords {
+    has_more: bool,
+}
+
+fn omission(records: &FutureRecords) -> Vec<Table> {
+    let advice = Cell::text(
+        "there are more: list them all with `shopctl order list --from DAY` and `shopctl invoice list`",
+    );
+    Vec::from_iter(records.has_more.then(|| Table::details([("incomplete", advice)])))
+}
 
 const CLOCKS: View = &[Layout::several(typed!(tables))];
 
@@ -106,7 +119,7 @@ fn span(ahead_ms: i64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Clocks, span, tables};
+    use super::{Clocks, FutureRecords, omission, span, tables};
 
     #[test]
     fn who_is_alone_with_a_time_is_seen() {
@@ -123,6 +136,14 @@ mod tests {
         }
         let alone = text.lines().find(|line| line.contains("730 days")).unwrap();
         assert!(alone.trim_end().ends_with(" no"), "{text}");
+    }
+
+    #[test]
+    fn a_list_that_is_cut_says_so() {
+        assert!(omission(&FutureRecords { has_more: false }).is_empty());
+        assert!(
+            omission(&FutureRecords { has_more: true })[0].render(None, false).contains("there are more")
+        );
     }
 
     #[test]
