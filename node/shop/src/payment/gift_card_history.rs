@@ -10,9 +10,6 @@ use crate::table;
 use crate::time::Timestamp;
 use crate::version::GIFT_CARD_HISTORY_SINCE;
 
-/// How many changes a rewind reads.
-const MAX_REWOUND: usize = 20_000;
-
 table!(
     /// The validity that a card had until each change. Payments and their refunds have their own times, and are not here.
     GiftCardHistory: (GiftCardId, Timestamp) => Validity,
@@ -48,11 +45,14 @@ pub(crate) fn record(ctx: &mut Ctx<'_, '_>, id: GiftCardId, card: &GiftCard) -> 
 /// Dates the changes that lie after the shop's time to now. Otherwise later changes would sort before them, and the books
 /// would apply a wrong validity to past days.
 pub(crate) fn rewind(ctx: &mut Ctx<'_, '_>) -> Result<(), Fault> {
-    let all = ctx.tx.scan::<GiftCardHistory>(Span::all()).take(MAX_REWOUND).collect::<Result<Vec<_>, _>>()?;
-    for ((id, at), validity) in all {
-        if at <= ctx.now {
-            continue;
+    let mut misdated = Vec::new();
+    for change in ctx.tx.scan::<GiftCardHistory>(Span::all()) {
+        let ((id, at), validity) = change?;
+        if at > ctx.now {
+            misdated.push((id, at, validity));
         }
+    }
+    for (id, at, validity) in misdated {
         ctx.tx.delete::<GiftCardHistory>(&(id, at))?;
         // A card's first change has the validity from before all of them.
         let key = (id, ctx.now);
