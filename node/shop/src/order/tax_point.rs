@@ -48,7 +48,7 @@ mod tests {
     use crate::ids::OrderId;
     use crate::invoice::tests::{by_hand, german_tax, goodwill, ship, shop, to_berlin};
     use crate::invoice::{IssueInvoice, IssueOn};
-    use crate::order::testing::Desk;
+    use crate::order::testing::{Desk, edit};
     use crate::order::{AdjustOrder, AdjustmentKind, CancelUnits, PlaceOrder, RecordPayment};
     use crate::payment::MarkPaid;
     use crate::{Private, VERSIONS, ledger};
@@ -128,6 +128,24 @@ mod tests {
             Vec::from_iter(sums.iter().map(ledger::Posting::total).filter(|total| *total != 0))
         });
         assert_eq!((at_new_rate.len(), at_new_rate), (2, at_old_rate));
+    }
+
+    #[test]
+    fn an_even_swap_costs_nothing_after_a_net_price_got_a_new_rate() {
+        let wait: Step = |_, _| {};
+        let pay: Step = |desk, order| _ = desk.harness.ok(MarkPaid { order });
+        for (before, after) in [(wait, wait), (wait, pay), (pay, wait)] {
+            let (mut desk, order) = ordered(false, &[("MUG", 2)]);
+            let total = desk.order(order).totals.total;
+            before(&mut desk, order);
+            desk.harness.pass_millis(2 * DAY_MILLIS);
+            after(&mut desk, order);
+            desk.harness.ok(edit(order, &[("MUG", 1)], &[(0, 1)]));
+            let stored = desk.order(order);
+            let booked: i64 = ledger::balance(&stored.ledger).iter().map(ledger::Posting::tax).sum();
+            assert_eq!((stored.totals.total, stored.totals.tax), (total, booked));
+            assert_eq!((stored.lines[1].total, stored.lines[1].tax), (1_773, 308));
+        }
     }
 
     #[test]

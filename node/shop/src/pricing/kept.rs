@@ -8,10 +8,11 @@ use std::collections::BTreeMap;
 
 use storage::ReadBytes;
 
+use super::arithmetic::WHOLE;
 use super::promotion::PromotionResult;
 use super::requote::{Change, Requote};
 use super::tax::TaxReason;
-use super::{Basket, Breakdown, DiscountShare, Priced, PricedLine, Rules, spread};
+use super::{Basket, Breakdown, DiscountShare, Percent, Priced, PricedLine, Rules, half_up, spread};
 use crate::catalog::{LineFieldValues, Sku, Slug};
 use crate::order::{Order, Totals};
 use crate::rejection::Halt;
@@ -29,6 +30,8 @@ pub struct KeptPrice {
     pub(crate) promotions: Vec<PromotionResult>,
     /// What was paid for the old units, if both variants have the same list price and surcharge.
     pub(crate) paid: Option<Totals>,
+    /// Set if the old units have a net price, and their VAT rate has changed since they were ordered.
+    pub(crate) changed_rate: Option<Percent>,
     /// Set if the tax of the old units was corrected.
     pub(crate) exemption: Option<TaxReason>,
     /// False if the line has only its unit price, and the promotions of its new order still apply.
@@ -167,6 +170,26 @@ pub(super) fn discount(
     off_shipping
 }
 
+/// Lets a line in net prices cost what its old units did, although their rate has changed. Its net amount gives way.
+fn keep_gross_price(price: &KeptPrice, at: usize, breakdown: &mut Breakdown) {
+    let Some((paid, percent)) = price.paid.zip(price.changed_rate) else { return };
+    let Some(line) = breakdown.lines.get_mut(at) else { return };
+    let [share] = &mut line.taxes[..] else { return };
+    let rate = &mut breakdown.taxes[usize::from(share.tax)];
+    // Another destination or category explains the difference instead.
+    if rate.percent != percent {
+        return;
+    }
+    let tax = half_up(paid.total, percent.millionths(), WHOLE + percent.millionths());
+    let net_change = (paid.total - tax) - (line.total - line.tax);
+    rate.net += net_change;
+    rate.amount += tax - line.tax;
+    share.amount = tax;
+    line.tax_in_prices -= net_change;
+    line.tax = tax;
+    line.total = paid.total;
+}
+
 /// Rounds the tax of each line as that of its old units was rounded, so that an even swap leaves no cent to pay. A line whose
 /// old units were freed from tax has none either.
 pub(super) fn round_as_paid(kept: &BTreeMap<usize, KeptPrice>, breakdown: &mut Breakdown) {
@@ -187,6 +210,7 @@ pub(super) fn round_as_paid(kept: &BTreeMap<usize, KeptPrice>, breakdown: &mut B
             line.total = total;
             line.tax_reason = price.exemption;
         }
+        keep_gross_price(price, *at, breakdown);
         let Some((line, paid)) = breakdown.lines.get_mut(*at).zip(price.paid) else { continue };
         let total = paid.total - line.total;
         let tax = if line.tax_in_prices == 0 { total } else { paid.tax - line.tax };

@@ -57,7 +57,10 @@ pub(crate) fn take(
         };
         let exemption = order.exemption(Subject::Item(old.line));
         let paid = (is_equal && surcharge == old_surcharge).then_some(paid);
-        return Ok(Some((units, KeptPrice { line, promotions, exemption, paid, is_final: true })));
+        return Ok(Some((
+            units,
+            KeptPrice { line, promotions, exemption, paid, changed_rate: None, is_final: true },
+        )));
     }
     Ok(None)
 }

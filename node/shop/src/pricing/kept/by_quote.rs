@@ -14,6 +14,7 @@ use crate::pricing::promotion::Promotion;
 use crate::pricing::requote::{Requote, Units};
 use crate::pricing::{Breakdown, PricedLine, half_up};
 use crate::rejection::{Halt, Rejection};
+use crate::version::RATE_CHANGES_SINCE;
 
 /// Reads a new line. Returns `None` for one that its command will reject.
 pub(super) fn wanted(
@@ -89,6 +90,10 @@ fn carried(
     let old = known.unwrap_or_else(|| Units { list_price: old_price, ..new.clone() });
     let old = Units { quantity: new.quantity, surcharge: old_surcharge, ..old };
     let is_equal = old.list_price == new.list_price;
+    let change = &requote.change;
+    let table = change.rules.tax.as_ref().filter(|_| change.active_version >= RATE_CHANGES_SINCE);
+    let category = old.record.details.tax_category.as_ref();
+    let changed_rate = table.and_then(|table| table.changed_rate(order, position, category, change.now));
 
     // The fields that stay cost what they did, and the others what they do today.
     let for_changed_fields = new.surcharge - surcharge(read, order, new, &order.line_values(position))?;
@@ -129,6 +134,7 @@ fn carried(
         },
         promotions: sources(order, position, discount).unwrap_or_default().1,
         paid: (is_equal && surcharge == old_surcharge).then_some(paid),
+        changed_rate,
         exemption: order.exemption(Subject::Item(position)),
         is_final: true,
     })

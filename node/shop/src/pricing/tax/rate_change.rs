@@ -67,6 +67,22 @@ pub(crate) fn rerate(
 }
 
 impl TaxTable {
+    /// Returns the rate that a line in net prices bears `at` a time, if that is not the rate at which it was ordered.
+    pub(in crate::pricing) fn changed_rate(
+        &self,
+        order: &Order,
+        position: u16,
+        category: Option<&Slug>,
+        at: Timestamp,
+    ) -> Option<Percent> {
+        let pricing = order.pricing.as_deref().filter(|pricing| !pricing.prices_include_tax)?;
+        let line = pricing.lines.get(usize::from(position))?;
+        let [share] = &line.taxes[..] else { return None };
+        let charged = pricing.taxes.get(usize::from(share.tax))?;
+        let is_rerated = line.tax_in_prices != 0;
+        self.successor(charged, category, order.created_at, at).or(is_rerated.then_some(charged.percent))
+    }
+
     /// Returns the EU rate that has replaced a charged one between two times.
     fn successor(
         &self,
