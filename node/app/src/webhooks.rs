@@ -7,7 +7,7 @@ use shop::user::Scope;
 use shop::webhook::{
     self, CreateWebhook, HEADER_PLACE, Header, RotateWebhookSecret, SECRET_PLACE, UpdateWebhook,
 };
-use shop::{Code, Private, Rejection, input};
+use shop::{Code, Private, Rejection, Timestamp, input};
 use shopnode_api_types::webhook::{
     DeliveriesQuery, DeliveryFilter, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch,
     WebhookRotation, WebhookSecret, WebhookView, read_patterns, secret_text,
@@ -31,9 +31,10 @@ const RESERVED_PREFIXES: [&str; 3] = ["content-", "proxy-", "webhook-"];
 /// # Errors
 /// As [`Call::read`].
 pub async fn list_webhooks(call: &Call) -> Result<ReadResult<Page<WebhookView>>, Problem> {
-    call.read(|view| {
+    let now = call.app.health.shop_time();
+    call.read(move |view| {
         let all = webhook::endpoints(view)?.into_iter();
-        let data = all.map(|(id, endpoint, progress)| WebhookView::of(view, id, endpoint, progress));
+        let data = all.map(|(id, endpoint, progress)| WebhookView::of(view, id, endpoint, progress, now));
         Ok(Page { data: data.collect::<Result<_, _>>()?, next_cursor: None })
     })
     .await
@@ -42,14 +43,15 @@ pub async fn list_webhooks(call: &Call) -> Result<ReadResult<Page<WebhookView>>,
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn find_webhook(call: &Call, id: WebhookId) -> Result<ReadResult<WebhookView>, Problem> {
-    call.read(move |view| shown(view, id)).await
+    let now = call.app.health.shop_time();
+    call.read(move |view| shown(view, id, now)).await
 }
 
-fn shown(view: &View<'_>, id: WebhookId) -> Result<WebhookView, Problem> {
+fn shown(view: &View<'_>, id: WebhookId, now: Timestamp) -> Result<WebhookView, Problem> {
     let found = webhook::endpoint(view, id)?;
     let (endpoint, progress) =
         found.ok_or_else(|| Problem::new(Code::NotFound, "webhook endpoint not found"))?;
-    Ok(WebhookView::of(view, id, endpoint, progress)?)
+    Ok(WebhookView::of(view, id, endpoint, progress, now)?)
 }
 
 /// Returns a page of an endpoint's delivery log.
@@ -63,8 +65,9 @@ pub async fn list_deliveries(
 ) -> Result<ReadResult<Page<WebhookDelivery>>, Problem> {
     let before = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let only_failed = query.status == Some(DeliveryFilter::Failed);
+    let now = call.app.health.shop_time();
     call.read(move |view| {
-        shown(view, id)?;
+        shown(view, id, now)?;
         let found =
             webhook::deliveries(view, id, only_failed, before, query.limit.unwrap_or_default().get())?;
         Ok(Page::of(found.try_map(|(_, (at, delivery))| WebhookDelivery::of(view, at, delivery))?, |it| it))
@@ -119,7 +122,8 @@ pub async fn update_webhook(
     let done = call
         .execute_if_match(expected, command, fingerprint, |command, revision| command.if_revision = revision)
         .await?;
-    let view = call.read_after(done.index, move |view| shown(view, id)).await?.value;
+    let now = call.app.health.shop_time();
+    let view = call.read_after(done.index, move |view| shown(view, id, now)).await?.value;
     Ok((done, view))
 }
 

@@ -2,7 +2,7 @@
 
 use shop::Timestamp;
 use shop::settings::settings;
-use shop::webhook::{endpoints, oldest_undelivered};
+use shop::webhook::{endpoints, missed_events_at, oldest_undelivered};
 use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, ReadBytes};
 
@@ -51,7 +51,7 @@ pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fa
             let what = format!("lacks events that expire from {}", oldest.plus_millis(kept_ms));
             add("webhook_events_expiring", Some(oldest), what);
         }
-        if let Some(at) = progress.missed_events_at.filter(|at| now.since(*at) < MISSED_MS) {
+        if let Some(at) = missed_events_at(read, &progress, now)?.filter(|at| now.since(*at) < MISSED_MS) {
             add("webhook_events_missed", Some(at), "has missed events that have expired".to_owned());
         }
     }

@@ -14,7 +14,7 @@ pub use model::{
     Deliveries, Delivery, DeliveryRound, Endpoint, Endpoints, Failure, Header, Progress, Progresses, Retry,
     matches, short_type,
 };
-pub use queries::{Due, Round, deliveries, endpoint, endpoints, oldest_undelivered, round};
+pub use queries::{Due, Round, deliveries, endpoint, endpoints, missed_events_at, oldest_undelivered, round};
 
 /// The lease under which a node delivers.
 pub const QUEUE: &str = "webhooks";

@@ -55,9 +55,24 @@ pub fn deliveries(
     Found::of(found.into_iter(), limit)
 }
 
+/// Returns the lowest sequence number that an endpoint may still lack.
+fn first_undelivered(progress: &Progress) -> u64 {
+    progress.retries.keys().next().map_or(u64::MAX, |seq| *seq).min(progress.after + 1)
+}
+
+/// Returns when an endpoint last skipped expired events, or `now` if it has yet to skip some. One that is disabled or keeps
+/// failing may not get to them for months.
+pub fn missed_events_at(
+    read: &dyn ReadBytes,
+    progress: &Progress,
+    now: Timestamp,
+) -> Result<Option<Timestamp>, Fault> {
+    Ok(if first_undelivered(progress) < first_seq(read)? { Some(now) } else { progress.missed_events_at })
+}
+
 /// Returns the time of the oldest retained event that an endpoint may still lack.
 pub fn oldest_undelivered(read: &dyn ReadBytes, progress: &Progress) -> Result<Option<Timestamp>, Fault> {
-    let next = progress.retries.keys().next().map_or(u64::MAX, |seq| *seq).min(progress.after + 1);
+    let next = first_undelivered(progress);
     // That number may have expired, or a restore may have skipped it.
     for entry in batches_after(read, next.saturating_sub(1))? {
         let (_, batch) = entry?;

@@ -1,6 +1,6 @@
 use super::{
     CreateWebhook, DeleteWebhook, Deliveries, Delivery, Endpoint, LOGGED_ROUNDS, MAX_RETRIES, Progress,
-    QUEUE, ReplayWebhook, ReportDeliveries, ResendWebhook, deliveries, endpoint, round,
+    QUEUE, ReplayWebhook, ReportDeliveries, ResendWebhook, deliveries, endpoint, missed_events_at, round,
 };
 use crate::Outcome;
 use crate::broker::queries::{first_since, last_seq};
@@ -181,8 +181,12 @@ fn expired_events_are_logged() {
     hook.send(|_| 500);
     hook.publish(2);
     hook.shop.pass_millis(31 * 24 * HOUR);
+    let now = hook.shop.now();
+    let missed = |hook: &Hook| missed_events_at(&hook.shop.view(), &hook.stored().1, now).unwrap();
+    assert_eq!(missed(&hook), None);
     hook.shop.ok(TrimEvents { fence: fence(), below: 4 });
     assert_eq!(hook.stored().1.missed_events_at, None);
+    assert_eq!(missed(&hook), Some(now), "it is known before the next round");
     assert_eq!((hook.send(|_| 200), hook.send(|_| 200)), (vec![3, 4], vec![2]));
     let log = deliveries(&hook.shop.view(), hook.id, true, None, 9).unwrap().items;
     assert!(log.len() == 3 && log[1].1.1.error.as_ref().unwrap().contains("3 to 3 expired"), "{log:?}");

@@ -493,6 +493,6 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "webhook_events_missed",
         "A webhook endpoint has missed events, because they expired before it accepted them",
-        "They cannot be sent any more. Let the receiver read the current records through the API, or import an export. The finding ends after a week.",
+        "They cannot be sent any more. Let the receiver read the current records through the API, or import an export. The finding ends a week after the endpoint has skipped them, which a disabled one does once you enable it.",
     ),
 ];

@@ -6,7 +6,7 @@ mod patterns;
 use serde::{Deserialize, Serialize};
 use shop::broker::queries::{event_at, lag};
 use shop::ids::{EventId, WebhookId};
-use shop::webhook::{Delivery, Endpoint, Progress};
+use shop::webhook::{Delivery, Endpoint, Progress, missed_events_at};
 use shop::{Private, Timestamp};
 use storage::{Fault, ReadBytes};
 use utoipa::{IntoParams, ToSchema};
@@ -89,7 +89,7 @@ pub struct WebhookView {
     /// Why the latest attempt failed, while the endpoint is failing.
     pub error: Option<String>,
     pub last_success_at: Option<Timestamp>,
-    /// When the endpoint last skipped events that had expired before it accepted them.
+    /// When the endpoint last skipped events that had expired before it accepted them. The current time, if it has yet to skip some.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missed_events_at: Option<Timestamp>,
     /// Until then, requests are also signed with the secret before the last rotation.
@@ -104,7 +104,9 @@ impl WebhookView {
         id: WebhookId,
         endpoint: Endpoint,
         progress: Progress,
+        now: Timestamp,
     ) -> Result<Self, Fault> {
+        let missed_events_at = missed_events_at(read, &progress, now)?;
         let Endpoint { url, events, description, is_enabled, previous_secret, revision, header, .. } =
             endpoint;
         let (failing_since, error) = progress.failure.map(|failure| (failure.since, failure.error)).unzip();
@@ -125,7 +127,7 @@ impl WebhookView {
             failing_since,
             error,
             last_success_at: progress.last_success_at,
-            missed_events_at: progress.missed_events_at,
+            missed_events_at,
             previous_secret_expires_at: previous_secret.map(|(_, until)| until),
             created_at: id.created_at(),
             revision,
