@@ -277,3 +277,25 @@ async fn custom_fields_are_defined_and_filled_in() {
     send(&harness, &open(&harness, &path).await, "duplicate", &[("title", "Copy")]).await;
     assert_eq!(get(&harness, "products/copy").await["details"]["fields"], json!({"rated_power": "1500"}));
 }
+
+#[tokio::test]
+async fn ended_prices_make_room_in_a_price_list_and_in_the_form() {
+    let harness = selling().await;
+    let price = json!({"amount": 900, "currency": "EUR"});
+    let id = create(&harness, json!({"title": "Mug", "variants": [{"sku": "MUG", "prices": [price]}]})).await;
+    let ended = json!({"list": "old", "price": price, "until": "2020-01-01T00:00:00Z"});
+    let prices = json!({"list": "old", "variants": [{"sku": "MUG", "rules": vec![ended; 101]}]});
+    assert_eq!(harness.admin("PUT /admin/v1/prices", &[], &prices.to_string()).await.status, 204);
+
+    let mug = get(&harness, "products/mug").await;
+    let rules = format!("variants/@{}/details/price_rules", mug["variants"][0]["id"].as_str().unwrap());
+    let page = open(&harness, &format!("/console/products/{id}")).await;
+    let more = format!("more:{rules}");
+    let page = submit(&harness, &page, "product", &[("_action", more.as_str())]).await.text;
+    let field = format!("{rules}/+0/price");
+    send(&harness, &page, "product", &[(field.as_str(), "8")]).await;
+    let mug = get(&harness, "products/mug").await;
+    let stored = mug["variants"][0]["details"]["price_rules"].as_array().unwrap();
+    assert_eq!(stored.len(), 100);
+    assert!(stored.iter().any(|rule| rule["price"]["amount"] == 800));
+}

@@ -48,9 +48,14 @@ impl PriceRule {
 
 /// Removes ended rules, the earliest first, while a variant has too many. Its price history keeps what they did.
 pub fn drop_ended_rules(rules: &mut Vec<PriceRule>, now: Timestamp) {
-    while rules.len() > MAX_PRICE_RULES {
-        let ends = rules.iter().enumerate().filter_map(|(position, rule)| Some((rule.until?, position)));
-        let Some((_, position)) = ends.filter(|(until, _)| *until <= now).min() else { return };
+    let excess = rules.len().saturating_sub(MAX_PRICE_RULES);
+    let ends = rules.iter().enumerate().filter_map(|(position, rule)| Some((rule.until?, position)));
+    let mut ended = Vec::from_iter(ends.filter(|(until, _)| *until <= now));
+    ended.sort_unstable();
+    ended.truncate(excess);
+    // From the back, so that the other positions stay valid.
+    ended.sort_unstable_by_key(|(_, position)| *position);
+    for (_, position) in ended.into_iter().rev() {
         rules.remove(position);
     }
 }

@@ -7,6 +7,7 @@ use http::header::{CACHE_CONTROL, CONTENT_TYPE, IF_MATCH};
 use serde_json::Value;
 use shop::Code;
 use shop::catalog::Slug;
+use shop::pricing::drop_ended_rules;
 use shop::pricing::promotion::Promotion;
 use shopnode_api_types::IfMatch;
 use shopnode_api_types::pricing::PricesInput;
@@ -47,7 +48,10 @@ pub fn routes(api: &mut Api) {
         with_zone(&call, seen.answer()?).await
     });
     api.add(op::PutPrices, async |call, body| {
-        let prices: PricesInput = read_in_zone(&call, body.value).await?;
+        let mut prices: PricesInput = read_in_zone(&call, body.value).await?;
+        for variant in &mut prices.variants {
+            drop_ended_rules(&mut variant.rules, call.app.health.shop_time());
+        }
         Ok(call.execute(prices.command()?, body.fingerprint).await?.no_content())
     });
 }
