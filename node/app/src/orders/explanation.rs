@@ -131,12 +131,7 @@ impl Writer<'_> {
     fn tax(&self, line: &PricedLine, sentences: &mut Vec<String>) {
         let is_included = line.tax_in_prices > 0 && line.tax_in_prices == line.tax;
         if line.tax_in_prices != 0 && !self.pricing.prices_include_tax {
-            let amount = self.money(line.tax_in_prices.abs());
-            sentences.push(say!(
-                self,
-                "The tax rate has changed since the order. The buyer pays the same, so the net price differs by {amount}.",
-                "Der Steuersatz hat sich seit der Bestellung geändert. Der Endpreis bleibt, daher weicht der Nettopreis um {amount} ab."
-            ));
+            sentences.push(self.rate_change(line.tax_in_prices));
         } else if line.tax_in_prices > 0 && !is_included {
             let amount = self.money(line.tax_in_prices);
             sentences.push(say!(
@@ -160,6 +155,15 @@ impl Writer<'_> {
             });
         }
         sentences.push(self.tax_reason(line.tax_reason));
+    }
+
+    fn rate_change(&self, difference: i64) -> String {
+        let amount = self.money(difference.abs());
+        say!(
+            self,
+            "The tax rate has changed since the order. The buyer pays the same, so the net price differs by {amount}.",
+            "Der Steuersatz hat sich seit der Bestellung geändert. Der Endpreis bleibt, daher weicht der Nettopreis um {amount} ab."
+        )
     }
 
     fn tax_reason(&self, reason: Option<TaxReason>) -> String {
@@ -344,7 +348,9 @@ impl Writer<'_> {
         if in_price > 0 && in_price == charge.tax {
             sentences.push(say!(self, "The price includes {tax} of tax.", "Der Preis enthält {tax} Steuer."));
         } else {
-            if in_price > 0 {
+            if in_price != 0 && !self.pricing.prices_include_tax {
+                sentences.push(self.rate_change(in_price));
+            } else if in_price > 0 {
                 let amount = self.money(in_price);
                 sentences.push(say!(
                     self,

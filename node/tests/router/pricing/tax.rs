@@ -1,5 +1,6 @@
 //! Tax from the shop's own rates.
 
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -302,4 +303,22 @@ async fn a_shop_that_was_registered_in_britain_is_asked_who_imports() {
     let path = format!("/admin/v1/orders/{}", id(&earlier));
     shop.change(&format!("POST {path}/edits"), json!({"add": [shop.lines[0]]})).await;
     assert_eq!(due(&shop.get(&path).await).0, 8000);
+}
+
+#[tokio::test]
+async fn the_explanation_of_net_shipping_names_a_new_rate() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    shop.ship_for(490).await;
+    let from = shop.harness.app.health.shop_time().plus_millis(600_000);
+    let mut table = at("DE", "19", false, "taxed");
+    let next = json!({"area": "DE", "name": "Tax", "percent": "21", "shipping": "taxed", "from": from});
+    table["rates"].as_array_mut().unwrap().push(next);
+    shop.tax(table).await;
+    let order = shop.order(json!({})).await;
+    let path = format!("/admin/v1/orders/{}", id(&order));
+
+    shop.harness.core.ahead_ms.store(600_000, Ordering::Relaxed);
+    shop.change(&format!("POST {path}/mark-paid"), json!({})).await;
+    let shipping = shop.get(&format!("{path}/price")).await["shipping"].to_string();
+    assert!(shipping.contains("The tax rate has changed") && !shipping.contains("home tax"), "{shipping}");
 }
