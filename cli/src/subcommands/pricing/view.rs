@@ -48,9 +48,30 @@ pub fn breakdown(pricing: &Breakdown, currency: Currency) -> Table {
             charge.price,
         );
     }
-    for tax in &pricing.taxes {
+    // A replaced rate keeps its position, with nothing in it.
+    for tax in pricing.taxes.iter().filter(|tax| tax.net != 0 || tax.amount != 0) {
         let result = format!("{} % of {}", tax.percent, Money::new(tax.net, currency));
         row("tax", &format!("{} {}", tax.name, tax.area), Cell::text(result), tax.amount);
     }
     table
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+    use shop::Currency;
+    use shop::pricing::Breakdown;
+
+    use super::breakdown;
+
+    #[test]
+    fn a_replaced_rate_has_no_row() {
+        let taxes = json!([
+            {"name": "VAT", "percent": "19", "area": "DE", "net": 0, "amount": 0},
+            {"name": "VAT", "percent": "21", "area": "DE", "net": 983, "amount": 207},
+        ]);
+        let pricing = Breakdown { taxes: from_value(taxes).unwrap(), ..Breakdown::default() };
+        let shown = breakdown(&pricing, Currency::EUR).render(None, false);
+        assert!(shown.contains("21 %") && !shown.contains("19 %"), "{shown}");
+    }
 }
