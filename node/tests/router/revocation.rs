@@ -2,12 +2,14 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
+use serde_json::json;
 use shop::Command;
 use shop::staff::AssignRole;
 use shop::user::{RevokeApiKey, RevokeClient};
 use shopnode_gateway::testing::TestResponse;
 
 use crate::Harness;
+use crate::product_forms::open;
 use crate::staff::session_of_role;
 
 const CATEGORY: &str = r#"{"slug": "tea", "title": "Tea"}"#;
@@ -104,4 +106,18 @@ async fn a_node_that_is_cut_off_asks_the_cluster_before_it_shows_personal_data()
     assert_eq!(calls("GET /admin/v1/staff", 100).await, 0);
     assert_eq!(calls("GET /admin/v1/staff", 4_000).await, 1);
     assert_eq!(calls("GET /admin/v1/categories", 4_000).await, 0);
+}
+
+#[tokio::test]
+async fn the_console_marks_a_key_that_has_expired() {
+    let harness = Harness::new();
+    let mut grant = json!({"name": "erp", "scopes": ["orders:read"]});
+    let client = harness.admin("POST /admin/v1/clients", &[], &grant.to_string()).await.expect(201);
+    grant["expires_at"] = json!(harness.app.health.shop_time().plus_millis(600_000));
+    let line = format!("POST /admin/v1/clients/{}/keys", client["client_id"].as_str().unwrap());
+    harness.admin(&line, &[], &grant.to_string()).await.expect(201);
+
+    assert!(!open(&harness, "/console/settings/clients").await.contains(">Expired<"));
+    harness.core.ahead_ms.store(600_000, Relaxed);
+    assert!(open(&harness, "/console/settings/clients").await.contains(">Expired<"));
 }

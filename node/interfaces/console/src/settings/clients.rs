@@ -10,7 +10,8 @@ use crate::kit::{Form, Page, Screen, done};
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let clients = list_clients(&page.call, page.query(&[])?).await?.value;
-    Ok(page.show("settings/clients.html", json!({"clients": clients})).and(sign_in(&page)))
+    let shown = json!({"clients": clients, "shown_at": page.call.app.health.shop_time()});
+    Ok(page.show("settings/clients.html", shown).and(sign_in(&page)))
 }
 
 pub async fn change(page: Page, form: Form) -> Result<Response, Problem> {
