@@ -1,5 +1,6 @@
 //! Prices with real nodes: a code's limit and a gift card in a rush, and a merchant's files through `shopctl`.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -12,6 +13,14 @@ const BUYERS: usize = 1_000;
 const USES: usize = 100;
 const WITHIN: Duration = Duration::from_secs(240);
 const PROMOTION: &str = "/admin/v1/promotions/rush";
+
+/// Grows to about 16 seconds, and differs between buyers. A thousand who ask every few seconds leave a slow machine no
+/// time for payments, so they would wait for ever.
+fn pause(turn: usize) -> Duration {
+    static PAUSES: AtomicU64 = AtomicU64::new(0);
+    let percent = 50 + PAUSES.fetch_add(1, Ordering::Relaxed) % 100;
+    Duration::from_millis((500 << (2 * turn).min(5)) * percent / 100)
+}
 
 /// Sends a request to one node after the other until it has an answer that waiting would not change.
 async fn ask(nodes: &[Api], path: &str, body: Option<&Value>) -> api::Answer {
@@ -31,7 +40,7 @@ async fn ask(nodes: &[Api], path: &str, body: Option<&Value>) -> api::Answer {
             {
                 return answer;
             }
-            _ => tokio::time::sleep(Duration::from_millis(500 << turn.min(3))).await,
+            _ => tokio::time::sleep(pause(turn)).await,
         }
         turn += 1;
     }
