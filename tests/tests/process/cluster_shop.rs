@@ -60,6 +60,7 @@ async fn one_node_dies_and_the_shop_goes_on() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invoice_numbers_have_no_gap_and_no_duplicate() -> Result<()> {
     const REFUNDS: usize = 20;
+    turn::busy()?;
     let total: usize = soak::size(200, 1_000);
     // Without emails, which would render every invoice.
     let environment = [("SHOPNODE_RATE_LIMIT__ENABLED", "false"), ("SHOPNODE_MAIL__SMTP_URL", "")];
@@ -131,6 +132,7 @@ async fn invoice_numbers_have_no_gap_and_no_duplicate() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hundred_buyers_want_the_one_that_is_left() -> Result<()> {
+    turn::busy()?;
     let mut dev = Dev::cluster(3, &[("SHOPNODE_PAYMENTS__TIMEOUT_MS", "1000")]).await?;
     orders::sell(&dev.admin(), "LAST-1", 1).await?;
     let control = json!({"webhooks": {"copies": 2, "order": "reversed", "delay_ms": 300}});
