@@ -61,7 +61,8 @@ const BUGS: [(&str, &[&str], u64); 26] = [
 enum Command {
     /// Simulate many seeds
     Sim {
-        #[arg(long, default_value_t = 13)]
+        /// The default is the fewest that are dealt every fault of the destination for backups
+        #[arg(long, default_value_t = 14)]
         seeds: u64,
         /// The first seed
         #[arg(long, default_value_t = 0)]
@@ -194,10 +195,7 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
         .chain(scenario::OBSERVED.map(str::to_owned))
         .chain(datagrams)
         .collect();
-    // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.
-    let is_incomplete = || totals.lock().is_ok_and(|totals| !missing(&totals, required.clone()).is_empty());
-    let extra = (seeds.end..seeds.end + Fault::ALL.len() as u64).take_while(|_| is_incomplete());
-    in_parallel(seeds.clone().chain(extra), |seed| {
+    let simulate = |seed| {
         let mut outcome = simulation::run(seed, bug, false, None)?;
 
         if let Some(first) =
@@ -231,7 +229,11 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
             eprintln!("{} seeds in {:.0?}", totals["seed"], began.elapsed());
         }
         Ok(true)
-    })?;
+    };
+    in_parallel(seeds.clone(), simulate)?;
+    // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.
+    let is_incomplete = || totals.lock().is_ok_and(|totals| !missing(&totals, required.clone()).is_empty());
+    in_parallel((seeds.end..seeds.end + Fault::ALL.len() as u64).take_while(|_| is_incomplete()), simulate)?;
     let totals = totals.into_inner()?;
     ensure!(
         !totals.contains_key("failed seed"),
