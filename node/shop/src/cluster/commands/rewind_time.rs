@@ -105,6 +105,23 @@ mod tests {
     }
 
     #[test]
+    fn an_unpaid_order_that_changed_at_the_wrong_date_does_not_expire_at_the_rewind() {
+        let mut desk = desk();
+        let id = desk.place(lines(&[("TEA-1", 1)]));
+        let payment = payment_id(id, 0);
+        desk.send(payment, Operation::Authorize, 1);
+        let placed = desk.order(id);
+        let to = desk.harness.now();
+        desk.harness.pass_millis(20 * DAY_MS);
+        desk.see(payment, PaymentStatus::RequiresAction);
+        desk.harness.pass_millis(DAY_MS);
+        desk.harness.ok(RewindTime { to });
+        let order = desk.order(id);
+        assert_eq!(order.hold, placed.hold);
+        assert_eq!(order.attempts[0].act_until, Some(to.plus_millis(DAY_MS)));
+    }
+
+    #[test]
     fn changes_of_a_gift_card_at_the_wrong_date_count_from_the_rewind() {
         let mut desk = desk();
         let code = GiftCode { hash: "card".into(), ending: "card".into() };

@@ -11,6 +11,10 @@ use crate::ids::OrderId;
 use crate::order::{Hold, Order, Orders, OrdersByStatus, Status, index_number};
 use crate::payment::{Answer, PaymentWork, Provider, RefundState, Sent, State};
 use crate::rejection::{Halt, Rejection};
+use crate::time::Timestamp;
+
+/// The most time that is left of a deadline which has passed by the wrong time.
+const MAX_GRACE_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 pub(super) fn rewind(ctx: &mut Ctx<'_, '_>, rewind: Rewind) -> Result<(), Halt> {
     for id in affected(&*ctx.tx, rewind)? {
@@ -80,10 +84,10 @@ fn shift(order: &mut Order, rewind: Rewind) {
             rewind.shift(&mut sent.touched_at);
         }
     };
-    // The deadlines of an order that has not changed at the wrong time are right. Moved back, they would all have passed.
-    let has_wrong_deadlines = order.updated_at > rewind.to;
-    if has_wrong_deadlines && let Hold::Active { expires_at } = &mut order.hold {
-        rewind.shift(expires_at);
+    // The deadlines of an order that has not changed at the wrong time are right.
+    let may_have_wrong_deadlines = order.updated_at > rewind.to;
+    if may_have_wrong_deadlines && let Hold::Active { expires_at } = &mut order.hold {
+        shift_deadline(expires_at, rewind);
     }
     for attempt in &mut order.attempts {
         // The buyer was told the deadline of a manual payment, so it stays.
@@ -92,8 +96,8 @@ fn shift(order: &mut Order, rewind: Rewind) {
         }
         rewind.shift(&mut attempt.created_at);
         rewind.shift(&mut attempt.updated_at);
-        if has_wrong_deadlines && let Some(until) = &mut attempt.act_until {
-            rewind.shift(until);
+        if may_have_wrong_deadlines && let Some(until) = &mut attempt.act_until {
+            shift_deadline(until, rewind);
         }
         shift_sent(&mut attempt.sent);
     }
@@ -102,5 +106,14 @@ fn shift(order: &mut Order, rewind: Rewind) {
             rewind.shift(&mut refund.created_at);
             shift_sent(&mut refund.sent);
         }
+    }
+}
+
+/// Never lets a deadline pass. One that has passed by the wrong time may have been set by the right one.
+fn shift_deadline(deadline: &mut Timestamp, rewind: Rewind) {
+    if *deadline > rewind.from {
+        rewind.shift(deadline);
+    } else {
+        *deadline = (*deadline).min(rewind.to.plus_millis(MAX_GRACE_MILLIS));
     }
 }
