@@ -81,6 +81,6 @@ fn is_added(line: &Value) -> bool {
 }
 
 /// Returns whether an order still claims its stock and its codes.
-fn is_alive(order: &Value) -> bool {
+pub fn is_alive(order: &Value) -> bool {
     order["status"] != "canceled" && order["status"] != "expired"
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::Scenario;
 use super::operator::RECOVER_WITHIN;
-use crate::invariants::{Evidence, each, one_charge};
+use crate::invariants::{Evidence, each, is_alive, one_charge};
 use crate::platform::Platform;
 use crate::trade::text;
 
@@ -22,7 +22,7 @@ const WRONG_FOR: Duration = Duration::from_secs(5);
 
 impl<P: Platform> Scenario<P> {
     pub(super) async fn return_from_a_wrong_year(&mut self) -> Result<()> {
-        let before = self.statuses().await?;
+        let before = self.orders().await?;
         let view = self.view().await?;
         let voters = Vec::from_iter(each(&view, "nodes").filter(|node| node["role"] == "voter"));
         let ahead_ms = self.far_leap_ms();
@@ -49,12 +49,15 @@ impl<P: Platform> Scenario<P> {
             "an order is still dated in the future: {next}"
         );
 
-        let after = self.statuses().await?;
-        for (id, status) in before {
-            let now = after.get(&id).with_context(|| format!("no_write_lost: {id} is lost"))?;
+        let after = self.orders().await?;
+        let clock = self.insist(Method::GET, "/admin/v1/cluster/clocks/future-records", Value::Null).await?;
+        let clock = clock.expect(200)?;
+        for (id, was) in before {
+            let order = after.get(&id).with_context(|| format!("no_write_lost: {id} is lost"))?;
+            let is_due = was["held_until"].as_str().is_some_and(|until| until <= text(&clock, "now"));
             ensure!(
-                *now == status || voters.len() == 1,
-                "a doubtful leap has made {id} {now}; it was {status}"
+                is_alive(order) == is_alive(&was) || is_due || voters.len() == 1,
+                "a doubtful leap has ended an order: {was} has become {order}"
             );
         }
         self.trade.count(REWIND, 1);
@@ -74,13 +77,12 @@ impl<P: Platform> Scenario<P> {
         Ok(last)
     }
 
-    /// Returns the status of each order, and checks that none was charged twice.
-    async fn statuses(&mut self) -> Result<BTreeMap<String, String>> {
+    /// Returns the orders by ID, and checks that none was charged twice.
+    async fn orders(&mut self) -> Result<BTreeMap<String, Value>> {
         let mut evidence = Evidence::begin(&self.trade.any_node()?, &self.providers).await?;
         // A restore may have lost orders.
         evidence.ledger.retain(|id, _| evidence.orders.iter().any(|order| order["id"] == *id));
         one_charge::check(&evidence)?;
-        let status = |order| (text(order, "id").to_owned(), text(order, "status").to_owned());
-        Ok(evidence.orders.iter().map(status).collect())
+        Ok(evidence.orders.into_iter().map(|order| (text(&order, "id").to_owned(), order)).collect())
     }
 }
