@@ -6,6 +6,7 @@ use shop::catalog::{
 };
 use shop::ids::ProductId;
 use shop::inventory::queries::is_orderable;
+use shop::pricing::drop_ended_rules;
 use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_api_types::catalog::{
@@ -36,7 +37,7 @@ pub async fn create_product(
     input: ProductInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let mut content = input.clone().content()?;
+    let mut content = with_room_for_rules(call, &input).content()?;
     content.details = Box::pin(check_values(call, content.details, &ProductDetails::default())).await?;
     save(call, None, None, content, &input, fingerprint).await
 }
@@ -96,9 +97,18 @@ pub async fn replace_product(
     // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
     // revision is now.
     let revision = expected_revision(&call.headers)?.revision(current.revision);
-    let mut content = input.clone().replacing(id, current)?.content;
+    let mut content = with_room_for_rules(call, &input).replacing(id, current)?.content;
     content.details = Box::pin(check_values(call, content.details, &current.details)).await?;
     save(call, Some((id, revision)), Some(current), content, &input, fingerprint).await
+}
+
+/// Drops ended price rules from each variant that would have too many.
+fn with_room_for_rules(call: &Call, input: &ProductInput) -> ProductInput {
+    let mut input = input.clone();
+    for variant in &mut input.variants {
+        drop_ended_rules(&mut variant.details.price_rules, call.app.health.shop_time());
+    }
+    input
 }
 
 async fn save(

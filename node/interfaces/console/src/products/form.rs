@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use shop::catalog::{self, DeleteProduct, LineField, Product, Sku, Slug};
 use shop::ids::{ProductId, VariantId};
 use shop::inventory::queries::stock_of;
-use shop::pricing::drop_ended_rules;
 use shop::pricing::tax::Tax;
 use shop::user::Scope;
 use shop::{Code, Outcome, detail};
@@ -180,9 +179,6 @@ async fn store(
     let slug = if id.is_none() && form.text("slug").is_empty() { Some(free_slug(form).await?) } else { None };
     let mut input = document::read(form, shown.as_ref(), uploaded, home, slug)?;
     Box::pin(field_values::read(page, form, &mut input.details)).await?;
-    for variant in &mut input.variants {
-        drop_ended_rules(&mut variant.details.price_rules, form.call.app.health.shop_time());
-    }
     let counted = Vec::from_iter(input.variants.iter().map(|variant| variant.stock.clone()));
     let skus = Vec::from_iter(input.variants.iter().map(|variant| variant.sku.clone()));
     let moves_stock = input.variants.iter().any(|variant| {
