@@ -13,7 +13,7 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 
 use crate::{Body, Client, Error, Proxy, Settings};
 
@@ -98,9 +98,10 @@ async fn a_fresh_answer_comes_from_the_cache_until_a_change() {
 #[tokio::test]
 async fn a_read_goes_to_another_upstream_when_one_is_gone() {
     let (alive, count) = upstream("no-store").await;
-    // Bound and dropped: nobody listens there.
-    let gone = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
-    let proxy = proxy(&[gone, alive]);
+    // It does not listen, and keeps other tests from getting its port.
+    let gone = TcpSocket::new_v4().unwrap();
+    gone.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let proxy = proxy(&[gone.local_addr().unwrap(), alive]);
     for _ in 0..20 {
         assert!(ask(&proxy, Method::GET, &[]).await.is_ok());
     }
