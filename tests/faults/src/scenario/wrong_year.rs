@@ -2,7 +2,7 @@
 //!
 //! This comes last in a run, because such a leap ends the idempotency keys that the other checks rely on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -38,11 +38,12 @@ impl<P: Platform> Scenario<P> {
 
         self.recover().await?;
         let future = self.rewind().await?;
-        ensure!(
-            each(&future, "orders").map(|order| &order["id"]).eq([&misdated["id"]]),
-            "only {} is dated in the future, but the list is {future}",
-            misdated["id"]
-        );
+        // An earlier jump of a clock may have put other orders hours ahead.
+        let is_ahead = |order: &&Value| text(order, "created_at") > text(&future, "now");
+        let ahead = before.values().chain([&misdated]).filter(is_ahead);
+        let expected = BTreeSet::from_iter(ahead.map(|order| text(order, "id")));
+        let listed = BTreeSet::from_iter(each(&future, "orders").map(|order| text(order, "id")));
+        ensure!(listed == expected, "{expected:?} are dated in the future, but the list is {future}");
         let next = self.buy("automatic").await?;
         ensure!(
             text(&next, "created_at")[..7] < text(&misdated, "created_at")[..7],
