@@ -120,6 +120,8 @@ def _reads(bench: Bench, usual: FilledShop, large: FilledShop, alone_ms: float) 
     for target in dict.fromkeys(reads.targets()):
         if not re.search(bench.matching, target):
             continue
+        for shop in (usual, large):
+            shop.keep_sign_in_recent()
         with _noting_failure(bench, target):
             # The status 405 is that of a route which takes only a form.
             if usual.api.send("GET", target.format_map(usual.samples)).status != 405:

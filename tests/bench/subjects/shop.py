@@ -235,9 +235,13 @@ class Shop:
         """Invites a member of staff, accepts the invitation, and returns the token of the session, valid for 12 hours."""
         link = self.call("POST", "/admin/v1/staff", {"email": "ada@example.com", "role": "owner"})["url"]
         invitation = link.partition("#c=")[2]
-        secret = self.call("POST", "/admin/v1/staff/invitation", {"invitation": invitation})["totp"]["secret"]
-        accepted = {"invitation": invitation, "password": "correct horse battery", "code": _totp(secret), "wants_token": True}
+        self.totp_secret: str = self.call("POST", "/admin/v1/staff/invitation", {"invitation": invitation})["totp"]["secret"]
+        accepted = {"invitation": invitation, **self.staff_proof(), "wants_token": True}
         return self.call("PUT", "/admin/v1/staff/invitation", accepted)["session"]["session_token"]
+
+    def staff_proof(self) -> dict[str, str]:
+        """Returns the password and the present code of the member who has joined."""
+        return {"password": "correct horse battery", "code": _totp(self.totp_secret)}
 
     def view(self) -> Answer:
         return self.call("GET", "/admin/v1/cluster")

@@ -22,6 +22,8 @@ ADDRESS = {"name": "Ada Buyer", "line1": "1 Main St", "city": "Berlin", "postal_
 CUSTOMER = "ada@example.org"
 WIDE_PRODUCTS = 6
 PATIENCE_S = 1_800
+#: Some pages need a sign-in within the last 15 minutes.
+SIGN_IN_PERIOD_S = 600
 
 
 class FilledShop(Shop):
@@ -37,6 +39,7 @@ class FilledShop(Shop):
             self.api = Client(self.addresses(), self.key)
             self._sign_in(mailbox)
             self.api.staff_token = self.join_staff()
+            self.signed_in_at = time.monotonic()
             self.stop(1)
             mailbox.shutdown()
         self.environment = CONFIGURATION
@@ -50,6 +53,12 @@ class FilledShop(Shop):
 
     def pid(self) -> int:
         return self.nodes[1]["process"].pid
+
+    def keep_sign_in_recent(self) -> None:
+        if time.monotonic() - self.signed_in_at > SIGN_IN_PERIOD_S:
+            self.api.disconnect()
+            self.api.staff_token = self.api.call("POST", "/admin/v1/session/proof", self.staff_proof())["session_token"]
+            self.signed_in_at = time.monotonic()
 
     def share(self, of_usual_shop: int) -> range:
         """Returns the numbers of the records of which a shop with 5,000 products has so many."""
