@@ -34,19 +34,26 @@ async fn a_reader_checks_and_only_a_writer_rebuilds() {
 }
 
 #[tokio::test]
-async fn an_export_waits_longer_than_a_report_for_a_read_model_that_is_behind() {
+async fn staff_wait_longer_than_a_shopper_for_a_read_model_that_is_behind() {
     let harness = Harness::new();
     let limit = &harness.core.read_model_limit;
     limit.store(harness.core.applied_now(), Ordering::Relaxed);
     let customer = json!({"email": "ada@example.com"}).to_string();
     harness.admin("POST /store/v1/customers", &[], &customer).await.expect(201);
     let catch_up = async {
-        let late = harness.admin("GET /admin/v1/reports/stock", &[], "").await;
+        let late = harness.call("GET /store/v1/products?q=tea", &["consistency: linearizable"], "").await;
         tokio::time::sleep(READ_TIMEOUT / 10).await;
         limit.store(u64::MAX, Ordering::Relaxed);
         late
     };
-    let (export, report) = tokio::join!(harness.admin("GET /admin/v1/exports/customers", &[], ""), catch_up);
-    assert_eq!(report.status, 503, "{}", report.text);
+    let (export, report, list, search) = tokio::join!(
+        harness.admin("GET /admin/v1/exports/customers", &[], ""),
+        harness.admin("GET /admin/v1/reports/stock", &[], ""),
+        harness.admin("GET /admin/v1/orders?view=to_ship", &[], ""),
+        catch_up
+    );
+    assert_eq!(search.verdict(), (503, "index_not_reached".to_owned()));
+    report.expect(200);
+    list.expect(200);
     assert!(export.text.contains("ada@example.com"), "{}", export.text);
 }

@@ -22,22 +22,31 @@ impl Call {
 
     /// Opens a snapshot of the read model. Unless the consistency is local, it has every change that was acknowledged before.
     ///
-    /// A download waits for that as long as [`Call::await_read_model`], because no other node can send it instead.
-    ///
     /// # Errors
     /// As [`Call::read`]. `read_model_unavailable` during a rebuild.
     pub async fn snapshot(&self, lane: Lane) -> Result<Snapshot, Problem> {
+        self.snapshot_by(lane, self.freshness_deadline(lane == Lane::Catalog)).await
+    }
+
+    /// Returns how long the request waits for the read model.
+    ///
+    /// A rush of orders leaves it up to a minute behind, and a retry would only wait for the same work. A caller in a hurry
+    /// gives up early, and so does any while the model is not ready, so that another node can respond. A download cannot move there.
+    fn freshness_deadline(&self, is_in_a_hurry: bool) -> Instant {
+        let waits = self.policy.is_download || (!is_in_a_hurry && self.app.read_model.is_ready());
+        if waits { self.long_deadline() } else { self.read_deadline() }
+    }
+
+    async fn snapshot_by(&self, lane: Lane, deadline: Instant) -> Result<Snapshot, Problem> {
         let model = &self.app.read_model;
         let index = self.wanted_index().await?;
         if lane != Lane::Catalog || model.status().catalog_index < Some(index) {
-            let deadline = if self.policy.is_download { self.long_deadline() } else { self.read_deadline() };
             model.reach(index, deadline).await?;
         }
         Ok(model.snapshot(lane, self.read_deadline()).await?)
     }
 
-    /// Waits until the read model is as fresh as the caller asked, for up to two thirds of the request's time. After a rush
-    /// of orders or a bulk write, that can take longer than a [snapshot](Call::snapshot) waits. Queries of
+    /// Waits until the read model is as fresh as the caller asked, for up to two thirds of the request's time. Queries of
     /// [`Call::local`] then wait neither for newer orders nor for this request's own commands.
     ///
     /// # Errors
@@ -68,7 +77,15 @@ impl Call {
         T: Send + 'static,
         Q: FnOnce(&mut Connection) -> Result<T, Error> + Send + 'static,
     {
-        Reading::new(self.query_any(lane, Box::new(move |db| Ok(Box::new(query(db)?)))))
+        self.query_by(lane, self.freshness_deadline(lane == Lane::Catalog), query)
+    }
+
+    fn query_by<T, Q>(&self, lane: Lane, deadline: Instant, query: Q) -> Reading<'_, T>
+    where
+        T: Send + 'static,
+        Q: FnOnce(&mut Connection) -> Result<T, Error> + Send + 'static,
+    {
+        Reading::new(self.query_any(lane, deadline, Box::new(move |db| Ok(Box::new(query(db)?)))))
     }
 
     /// As [`Call::query`], for a caller that can do without the read model. Returns `None` while it is behind or is rebuilt.
@@ -80,7 +97,7 @@ impl Call {
         T: Send + 'static,
         Q: FnOnce(&mut Connection) -> Result<T, Error> + Send + 'static,
     {
-        match self.query(lane, query).await {
+        match self.query_by(lane, self.freshness_deadline(true), query).await {
             Ok(found) => Ok(Some(found)),
             Err(problem) if matches!(problem.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => {
                 Ok(None)
@@ -89,9 +106,9 @@ impl Call {
         }
     }
 
-    fn query_any(&self, lane: Lane, query: AnyQuery) -> AnyReading<'_> {
+    fn query_any(&self, lane: Lane, deadline: Instant, query: AnyQuery) -> AnyReading<'_> {
         Box::pin(async move {
-            let snapshot = self.snapshot(lane).await?;
+            let snapshot = self.snapshot_by(lane, deadline).await?;
             let index = snapshot.index();
             Ok(ReadResult { value: snapshot.run_erased(self.deadline, query).await?, index })
         })

@@ -94,8 +94,8 @@ fn frame() -> OpenApi {
              Search, the further filters of lists, reports, exports and SQL are served from the node's read \
              model, which follows its state. `Shopnode-Index` is then the index that the read model reflects. \
              These requests honor `Consistency` and `Shopnode-Min-Index` too, and return 503 \
-             `index_not_reached` if the read model does not catch up within two seconds. An export waits \
-             for several minutes. While a node rebuilds its read model, it forwards such a GET to another \
+             `index_not_reached` if the read model does not catch up within 20 seconds, by default. A search of \
+             the catalogue waits for two seconds, and an export for several minutes. While a node rebuilds its read model, it forwards such a GET to another \
              node, or returns 503 `read_model_unavailable` with its progress.\n\n\
              Any node accepts any request. A request that returns 503 `no_quorum`, `not_ready` or \
              `clock_ahead`, or 507 `disk_full`, was not executed. After `outcome_unknown`, retry with the \
