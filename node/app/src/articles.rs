@@ -1,15 +1,19 @@
 //! Lists and changes the articles of blogs.
 
 use shop::Code;
-use shop::storefront::{ArticleContent, ArticleKey, ArticlesByTime, DeleteArticle, PutArticle, article};
+use shop::catalog::Slug;
+use shop::storefront::{
+    ArticleContent, ArticleIndex, ArticleKey, ArticleListing, ArticlePosition, ArticlesByTime, DeleteArticle,
+    PutArticle, article,
+};
 use shopnode_api_types::storefront::{ArticleSummary, ArticleView, ArticlesQuery, has_tag, read_article};
 use shopnode_api_types::{IfMatch, Page};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision};
 use shopnode_sql::lists::Criteria;
-use storage::Direction;
+use storage::{Direction, Fault, View};
 
 use crate::catalog::images::confirm_urls;
-use crate::filtered_list::{Paging, filtered_page};
+use crate::filtered_list::{Paging, among, filtered_page};
 use crate::storefront::revision_to_replace;
 
 /// Only staff see hidden and scheduled articles.
@@ -32,22 +36,37 @@ pub async fn list_articles(
     query: ArticlesQuery,
     audience: Audience,
 ) -> Result<ReadResult<Page<ArticleSummary>>, Problem> {
-    let paging = Paging::new(query.cursor.as_ref(), query.limit, Direction::Reverse)?;
+    let paging = Paging::<ArticlePosition>::new(query.cursor.as_ref(), query.limit, Direction::Reverse)?;
     let now = call.app.clock.now();
-    // A shopper must not wait for the read model, which falls behind in a rush.
-    let tag = query.tag.clone().filter(|_| audience == Audience::Staff);
-    let criteria = tag.map(|tag| Criteria::Articles { tag });
-    filtered_page::<ArticlesByTime, _>(call, paging, criteria, move |view, position, listing| {
+    let tag = query.tag.clone();
+    let pick = move |view: &View<'_>, position: &ArticlePosition, listing: ArticleListing| {
         let (time, key) = position;
         let matches = (audience == Audience::Staff || listing.is_visible(*time, now))
             && query.blog.as_ref().is_none_or(|wanted| *wanted == key.0)
             && query.tag.as_ref().is_none_or(|wanted| has_tag(&listing.tags, wanted));
         if !matches {
-            return Ok(None);
+            return Ok::<_, Fault>(None);
         }
         Ok(article(view, key)?.map(|article| ArticleSummary::of(key.clone(), article, now)))
-    })
-    .await
+    };
+    match tag {
+        // A shopper must not wait for the read model, which falls behind in a rush.
+        Some(tag) if audience == Audience::Shoppers => {
+            let app = call.app.clone();
+            let read = call.read(move |view| {
+                let index = app.derived.get::<ArticleIndex>(view)?;
+                let slug = Slug::derive(&tag);
+                let tagged = index.after(paging.after()).iter().filter(|it| it.tag_slugs.contains(&slug));
+                let records = tagged.map(|it| Ok((it.position.clone(), it.listing.clone())));
+                Ok(among::<ArticlesByTime, _>(view, records, &paging, pick)?)
+            });
+            read.await
+        }
+        tag => {
+            let criteria = tag.map(|tag| Criteria::Articles { tag });
+            filtered_page::<ArticlesByTime, _>(call, paging, criteria, pick).await
+        }
+    }
 }
 
 /// # Errors

@@ -28,6 +28,10 @@ impl<K: Key> Paging<K> {
         let after = cursor.map(Cursor::key).transpose()?;
         Ok(Self { after, limit: limit.unwrap_or_default().get(), direction })
     }
+
+    pub fn after(&self) -> Option<&K> {
+        self.after.as_ref()
+    }
 }
 
 /// Returns a page of what `pick` makes of the records. `criteria` must hold for all that it picks. Without any, the request
@@ -96,7 +100,17 @@ fn among_all<T: Table<Key: Clone>, R>(
     if let Some(after) = &paging.after {
         span = span.resume_after(after);
     }
-    page(pick_up_to::<T, R>(view, view.scan(span), paging.limit + 1, pick)?, paging.limit)
+    among::<T, R>(view, view.scan(span), &paging, pick)
+}
+
+/// Returns a page of what `pick` makes of these records. They must be in the order of the list, and follow its cursor.
+pub(crate) fn among<T: Table<Key: Clone>, R>(
+    view: &View<'_>,
+    records: impl Iterator<Item = Result<(T::Key, T::Value), Fault>>,
+    paging: &Paging<T::Key>,
+    pick: impl Fn(&View<'_>, &T::Key, T::Value) -> Result<Option<R>, Fault>,
+) -> Result<Page<R>, Fault> {
+    page(pick_up_to::<T, R>(view, records, paging.limit + 1, pick)?, paging.limit)
 }
 
 fn pick_up_to<T: Table, R>(

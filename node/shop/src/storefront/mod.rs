@@ -3,6 +3,7 @@
 //! The slice only stores them. The node validates them before it proposes a change.
 
 mod article;
+mod article_index;
 mod commands;
 mod edited_texts;
 mod event;
@@ -21,6 +22,7 @@ pub use article::{
     Article, ArticleContent, ArticleKey, ArticleListing, ArticlePosition, Articles, ArticlesByTime, article,
     article_listings, blogs,
 };
+pub use article_index::{ArticleIndex, IndexedArticle};
 pub use commands::*;
 pub(crate) use edited_texts::execute_recording_edits;
 pub use edited_texts::{EditedTexts, EditedTextsTable, OutdatedTranslation, edited_texts, live_edited_texts};

@@ -101,3 +101,32 @@ async fn lists_have_pages_with_the_newest_first() {
         browser.get(&format!("/store/v1/articles?cursor={}", list["next_cursor"].as_str().unwrap())).await;
     assert_eq!(next.json()["data"][0]["slug"], "day-20");
 }
+
+#[tokio::test]
+async fn a_tag_finds_the_visible_articles_that_have_any_of_its_spellings() {
+    let shop = Shop::open().await;
+    let past = "2020-01-01T00:00:00Z";
+    for (slug, tag, time, hidden) in [
+        ("a", "green tea", past, false),
+        ("b", "Cups", past, false),
+        ("c", "Green Tea", past, false),
+        ("d", "green tea", past, true),
+        ("e", "green tea", "2099-01-01T00:00:00Z", false),
+    ] {
+        let content = json!({"title": "Day", "tags": [tag], "published_at": time, "hidden": hidden});
+        shop.write_article(slug, content).await;
+    }
+    let mut browser = shop.browser();
+    let path = "/store/v1/articles?tag=GREEN-tea&limit=1";
+    let first = browser.get(path).await.json();
+    let cursor = first["next_cursor"].as_str().unwrap();
+    let second = browser.get(&format!("{path}&cursor={cursor}")).await.json();
+    assert_eq!(first["data"][0]["slug"], "c");
+    assert_eq!(second["data"][0]["slug"], "a");
+    assert!(second["next_cursor"].is_null(), "{second}");
+
+    let page = browser.page("/blogs/news/tagged/green-tea").await;
+    has(&page, &["<title>News: Green Tea", "/blogs/news/tagged/cups"]);
+    let shown = ["a", "b", "c", "d", "e"].map(|slug| page.contains(&format!("/blogs/news/{slug}\"")));
+    assert_eq!(shown, [true, false, true, false, false]);
+}

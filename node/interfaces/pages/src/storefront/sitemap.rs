@@ -117,8 +117,8 @@ async fn other_paths(visit: &Visit, call: &Call) -> Result<(Paths, Dependencies)
         paths.extend(shown.map(|(slug, page)| (content::path(slug), Some(page.updated_at))));
         page = found.next.map(Some);
     }
-    let now = visit.now;
-    let (articles, shows) = call.read(move |view| Ok(blog::paths(view, now)?)).await?.value;
+    let reader = visit.clone();
+    let (articles, shows) = call.read(move |view| Ok(blog::paths(&reader, view)?)).await?.value;
     paths.extend(articles);
     Ok((paths, shows))
 }

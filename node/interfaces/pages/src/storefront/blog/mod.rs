@@ -3,7 +3,7 @@
 mod atom;
 mod entry;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::extract::Path;
 use axum::response::Response;
@@ -11,8 +11,7 @@ use http::Uri;
 use serde_json::json;
 use shop::Timestamp;
 use shop::catalog::Slug;
-use shop::storefront::{ArticleKey, ArticleListing, article, article_listings};
-use shopnode_api_types::storefront::has_tag;
+use shop::storefront::{ArticleIndex, ArticleKey, IndexedArticle, article};
 use shopnode_cluster::replica::changes::ARTICLES;
 use shopnode_gateway::{Call, Problem};
 use shopnode_theme::MenuLink;
@@ -31,8 +30,6 @@ const MORE_ARTICLES: usize = 3;
 /// The most tags above a list.
 const MAX_TAGS: usize = 30;
 
-type Listed = Vec<(ArticleKey, ArticleListing)>;
-
 fn blog_path(blog: &Slug) -> String {
     format!("/blogs/{}", encoded(blog.as_str()))
 }
@@ -45,36 +42,47 @@ fn slug(segment: &str) -> Option<Slug> {
     segment.to_lowercase().parse().ok()
 }
 
-/// Returns the newest `most` visible articles of one blog or of all. A page that shows them expires when the next is due.
-fn visible(
-    view: &View<'_>,
+/// Returns the visible articles of one blog or of all, newest first. A page that shows them expires when the next is due.
+fn visible<'a>(
+    index: &'a ArticleIndex,
     blog: Option<&Slug>,
     now: Timestamp,
-    most: usize,
-) -> Result<(Listed, Dependencies), Fault> {
+) -> (Vec<&'a IndexedArticle>, Dependencies) {
     let mut listed = Vec::new();
     let mut shows = Dependencies::default();
     shows.add(ARTICLES);
-    for entry in article_listings(view, None) {
-        let ((time, key), listing) = entry?;
-        if listed.len() == most {
-            break;
-        }
-        if listing.hidden || blog.is_some_and(|blog| *blog != key.0) {
+    for indexed in index.after(None) {
+        let (time, key) = &indexed.position;
+        if blog.is_some_and(|blog| *blog != key.0) {
             continue;
         }
-        if listing.is_visible(time, now) { listed.push((key, listing)) } else { shows.end_at(Some(time)) }
+        if indexed.listing.is_visible(*time, now) { listed.push(indexed) } else { shows.end_at(Some(*time)) }
     }
-    Ok((listed, shows))
+    (listed, shows)
+}
+
+/// Returns the first spelling of each tag of these articles.
+fn tag_names<'a>(listed: &[&'a IndexedArticle]) -> Vec<&'a String> {
+    let mut seen = BTreeSet::new();
+    let mut names = Vec::new();
+    for &indexed in listed {
+        for (name, slug) in indexed.listing.tags.iter().zip(&indexed.tag_slugs) {
+            if seen.insert(slug) {
+                names.push(name);
+            }
+        }
+    }
+    names
 }
 
 /// The paths for the sitemap, each with the time of its last change.
 pub type Paths = Vec<(String, Option<Timestamp>)>;
 
-pub fn paths(view: &View<'_>, now: Timestamp) -> Result<(Paths, Dependencies), Fault> {
-    let (listed, shows) = visible(view, None, now, usize::MAX)?;
-    let both = listed.iter().flat_map(|(key, listing)| {
-        [(blog_path(&key.0), None), (article_path(key), Some(listing.updated_at))]
+pub fn paths(visit: &Visit, view: &View<'_>) -> Result<(Paths, Dependencies), Fault> {
+    let index = visit.app.derived.get::<ArticleIndex>(view)?;
+    let (listed, shows) = visible(&index, None, visit.now);
+    let both = listed.iter().flat_map(|it| {
+        [(blog_path(&it.key().0), None), (article_path(it.key()), Some(it.listing.updated_at))]
     });
     Ok((BTreeMap::from_iter(both).into_iter().collect(), shows))
 }
@@ -109,11 +117,14 @@ async fn list(
     let title = visit.frame.blog_link(&blog).title;
     let reader = visit.clone();
     let found = call.read(move |view| {
-        let (mut listed, shows) = visible(view, Some(&blog), reader.now, usize::MAX)?;
-        let names = listed.iter().flat_map(|(_, listing)| &listing.tags);
-        let tags = Tag::all(&reader, &blog, names, tag.as_deref());
-        listed.retain(|(_, listing)| tag.as_ref().is_none_or(|tag| has_tag(&listing.tags, tag)));
-        let articles = Entry::all(&reader, view, listed.iter().skip(skipped).take(size).map(|(key, _)| key))?;
+        let index = reader.app.derived.get::<ArticleIndex>(view)?;
+        let (mut listed, shows) = visible(&index, Some(&blog), reader.now);
+        let tags = Tag::all(&reader, &blog, tag_names(&listed).into_iter(), tag.as_deref());
+        if let Some(tag) = &tag {
+            let wanted = Slug::derive(tag);
+            listed.retain(|it| it.tag_slugs.contains(&wanted));
+        }
+        let articles = Entry::all(&reader, view, listed.iter().skip(skipped).take(size).map(|it| it.key()))?;
         Ok((articles, listed.len().div_ceil(size), tags, shows))
     });
     let (articles, pages, mut tags, shows) = found.await?.value;
@@ -155,8 +166,9 @@ pub async fn show_article(
         let Some(found) = article(view, &key)?.filter(|found| found.is_visible(reader.now)) else {
             return Ok(None);
         };
-        let (listed, shows) = visible(view, Some(&key.0), reader.now, MORE_ARTICLES + 1)?;
-        let others = listed.iter().map(|(other, _)| other).filter(|other| **other != key).take(MORE_ARTICLES);
+        let index = reader.app.derived.get::<ArticleIndex>(view)?;
+        let (listed, shows) = visible(&index, Some(&key.0), reader.now);
+        let others = listed.iter().map(|it| it.key()).filter(|other| **other != key).take(MORE_ARTICLES);
         Ok(Some((Entry::of(&reader, view, &key, found)?, Entry::all(&reader, view, others)?, shows)))
     });
     let Some((entry, more, shows)) = found.await?.value else { return not_found(&visit).await };
