@@ -5,13 +5,15 @@ use std::fmt::{self, Write};
 use axum::response::Response;
 use http::{HeaderMap, StatusCode, Uri};
 use shop::Timestamp;
-use shop::catalog::{ProductsByStatus, Status, categories};
+use shop::catalog::{Categories, ProductsByStatus, Status};
+use shop::derived::Derived;
 use shop::ids::ProductId;
 use shop::pagination::MAX_LIMIT;
+use shop::storefront::Pages;
 use shopnode_cluster::replica::changes::PRODUCTS;
 use shopnode_gateway::{Call, Problem};
 use shopnode_theme::format::{Escaped, encoded};
-use storage::{Fault, Read, Span, View};
+use storage::{Fault, Read, ReadBytes, Span, View};
 
 use super::blog::{self, Paths};
 use super::content;
@@ -37,6 +39,54 @@ impl fmt::Display for Xml<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let is_forbidden = |c: char| c < ' ' && !"\t\n\r".contains(c) || matches!(c, '\u{fffe}' | '\u{ffff}');
         self.0.split(is_forbidden).try_for_each(|part| Escaped(part).fmt(f))
+    }
+}
+
+/// The paths of the collections that shoppers can open, by slug.
+struct CollectionPaths(Paths);
+
+impl Derived for CollectionPaths {
+    type Source = Categories;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut paths = Paths::new();
+        for entry in read.scan::<Categories>(Span::all()) {
+            let (slug, category) = entry?;
+            if slug.as_str() != "all" && !shop::replay::is_stand_in(&slug, &category.details) {
+                paths.push((format!("/collections/{}", encoded(slug.as_str())), None));
+            }
+        }
+        Ok(Self(paths))
+    }
+}
+
+/// The paths of the content pages that are not hidden, by slug.
+struct PagePaths(Paths);
+
+impl Derived for PagePaths {
+    type Source = Pages;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut paths = Paths::new();
+        for entry in read.scan::<Pages>(Span::all()) {
+            let (slug, page) = entry?;
+            if !page.content.hidden {
+                paths.push((content::path(&slug), Some(page.updated_at)));
+            }
+        }
+        Ok(Self(paths))
+    }
+}
+
+/// The first product of each file.
+struct FileStarts(Vec<ProductId>);
+
+impl Derived for FileStarts {
+    type Source = ProductsByStatus;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let ids = published_ids(read, ProductId([0; 16]), usize::MAX)?;
+        Ok(Self(ids.into_iter().step_by(FILE_PRODUCTS).collect()))
     }
 }
 
@@ -71,12 +121,12 @@ pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
     files.extend(
         (2..=paths.len().div_ceil(FILE_PATHS)).map(|number| format!("/sitemap-pages.xml?page={number}")),
     );
-    let mut from = Some(ProductId([0; 16]));
-    while let Some(start) = from.filter(|_| files.len() < MAX_ENTRIES && !visit.hides_products()) {
-        let ids = call.read(move |view| Ok(published_ids(view, start, FILE_PRODUCTS + 1)?)).await?.value;
-        files.extend(ids.first().map(|first| format!("/sitemap-products.xml?from={first}")));
-        from = ids.get(FILE_PRODUCTS).copied();
+    if !visit.hides_products() {
+        let app = call.app.clone();
+        let starts = call.read(move |view| Ok(app.derived.get::<FileStarts>(view)?)).await?.value;
+        files.extend(starts.0.iter().map(|first| format!("/sitemap-products.xml?from={first}")));
     }
+    files.truncate(MAX_ENTRIES);
     let entries =
         files.iter().map(|file| format!("<sitemap><loc>{}</loc></sitemap>\n", Xml(&visit.absolute(file))));
     Ok(respond(
@@ -96,31 +146,19 @@ pub async fn pages(visit: Visit, call: Call, uri: Uri) -> Result<Response, Probl
 
 /// Returns the paths of all that is not a product.
 async fn other_paths(visit: &Visit, call: &Call) -> Result<(Paths, Dependencies), Problem> {
-    let mut paths = Vec::from(["/", "/collections", "/collections/all"].map(|path| (path.to_owned(), None)));
-    let mut category = Some(None);
-    let mut page = Some(None);
-    if visit.hides_products() {
-        paths.truncate(1);
-        category = None;
-    }
-    while let Some(after) = category {
-        let found = call.read(move |view| Ok(categories(view, after, MAX_LIMIT)?)).await?.value;
-        let others = found.items.iter().filter(|(slug, category)| {
-            slug.as_str() != "all" && !shop::replay::is_stand_in(slug, &category.details)
-        });
-        paths.extend(others.map(|(slug, _)| (format!("/collections/{}", encoded(slug.as_str())), None)));
-        category = found.next.map(Some);
-    }
-    while let Some(after) = page {
-        let found = call.read(move |view| Ok(shop::storefront::pages(view, after, MAX_LIMIT)?)).await?.value;
-        let shown = found.items.iter().filter(|(_, page)| !page.content.hidden);
-        paths.extend(shown.map(|(slug, page)| (content::path(slug), Some(page.updated_at))));
-        page = found.next.map(Some);
-    }
-    let reader = visit.clone();
-    let (articles, shows) = call.read(move |view| Ok(blog::paths(&reader, view)?)).await?.value;
-    paths.extend(articles);
-    Ok((paths, shows))
+    let visit = visit.clone();
+    let read = call.read(move |view| {
+        let mut paths: Paths = vec![("/".to_owned(), None)];
+        if !visit.hides_products() {
+            paths.extend(["/collections", "/collections/all"].map(|path| (path.to_owned(), None)));
+            paths.extend_from_slice(&visit.app.derived.get::<CollectionPaths>(view)?.0);
+        }
+        paths.extend_from_slice(&visit.app.derived.get::<PagePaths>(view)?.0);
+        let (articles, shows) = blog::paths(&visit, view)?;
+        paths.extend(articles);
+        Ok((paths, shows))
+    });
+    Ok(read.await?.value)
 }
 
 pub async fn products(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
@@ -145,10 +183,10 @@ fn product_entries(visit: &Visit, view: &View<'_>, ids: &[ProductId]) -> Result<
     Ok(text)
 }
 
-fn published_ids(view: &View<'_>, from: ProductId, limit: usize) -> Result<Vec<ProductId>, Fault> {
+fn published_ids(read: &dyn ReadBytes, from: ProductId, limit: usize) -> Result<Vec<ProductId>, Fault> {
     let span = Span::<ProductsByStatus>::from(&(Status::Published, from))
         .until(&(Status::Archived, ProductId([0; 16])));
-    view.scan(span).take(limit).map(|entry| entry.map(|((_, id), _)| id)).collect()
+    read.scan(span).take(limit).map(|entry| entry.map(|((_, id), _)| id)).collect()
 }
 
 /// Returns the entries of a page, one for each language. The pages themselves name each other.
@@ -175,4 +213,30 @@ fn url_set(visit: &Visit, entries: String, shows: Dependencies) -> Response {
 fn respond(visit: &Visit, document: String, mut shows: Dependencies) -> Response {
     shows.add(PRODUCTS);
     visit.cached(with_media(html(StatusCode::OK, format!("{DECLARATION}{document}")), XML), shows)
+}
+
+#[cfg(test)]
+mod tests {
+    use shop::catalog::{ProductsByStatus, Status};
+    use shop::derived::Derived;
+    use shop::ids::ProductId;
+    use shop::tables::Present;
+    use shop::testing::{Harness, STORE};
+    use storage::Scope;
+
+    use super::FileStarts;
+
+    #[test]
+    fn each_file_starts_after_500_published_products() {
+        let id = |number: u128| ProductId(number.to_be_bytes());
+        let harness = Harness::new();
+        let mut tx = harness.store.begin();
+        tx.set_scope(Scope(STORE));
+        for number in 0..=1_001 {
+            let status = if number == 0 { Status::Archived } else { Status::Published };
+            tx.put::<ProductsByStatus>(&(status, id(number)), &Present).unwrap();
+        }
+        harness.store.commit(tx).unwrap();
+        assert_eq!(FileStarts::derive(&harness.view()).unwrap().0, [1, 501, 1_001].map(id));
+    }
 }
