@@ -43,6 +43,16 @@ struct CollectionTitle {
     title: Title,
 }
 
+/// All content pages, by slug, without their long bodies.
+struct PageTitles(Vec<PageTitle>);
+
+struct PageTitle {
+    slug: Slug,
+    path: String,
+    title: Title,
+    is_hidden: bool,
+}
+
 impl Words {
     pub fn of(typed: &str) -> Words {
         Words(typed.split_whitespace().map(str::to_lowercase).collect())
@@ -58,12 +68,22 @@ impl Words {
     }
 
     /// An exact value comes first, and then the shortest titles, so that no match can hide behind longer ones.
-    fn best(&self, mut rows: Vec<(&str, &Title)>) -> Matches {
-        rows.retain(|(value, title)| self.are_in(value, title));
-        rows.sort_by_key(|(value, title)| (!self.has(value), title.text.len()));
-        let has_more = rows.len() > MAX_FOUND;
-        rows.truncate(MAX_FOUND);
-        let rows = rows.into_iter().map(|(value, title)| (value.to_owned(), title.text.clone())).collect();
+    fn best<'a>(&self, all: impl Iterator<Item = (&'a str, &'a Title)>) -> Matches {
+        let rank = |value: &str, title: &Title| (!self.has(value), title.text.len());
+        // One more than are shown tells that there are more.
+        let mut best = Vec::<(&str, &Title)>::new();
+        for (value, title) in all {
+            let own = rank(value, title);
+            let is_better = best.get(MAX_FOUND).is_none_or(|last| own < rank(last.0, last.1));
+            if is_better && self.are_in(value, title) {
+                let place = best.partition_point(|other| rank(other.0, other.1) <= own);
+                best.insert(place, (value, title));
+                best.truncate(MAX_FOUND + 1);
+            }
+        }
+        let has_more = best.len() > MAX_FOUND;
+        best.truncate(MAX_FOUND);
+        let rows = best.into_iter().map(|(value, title)| (value.to_owned(), title.text.clone())).collect();
         Matches { rows, has_more }
     }
 }
@@ -104,6 +124,20 @@ impl Derived for CollectionTitles {
             let (slug, collection) = entry?;
             let path = format!("/collections/{}", slug.as_str());
             all.push(CollectionTitle { slug, path, title: Title::of(collection.title) });
+        }
+        Ok(Self(all))
+    }
+}
+
+impl Derived for PageTitles {
+    type Source = Pages;
+
+    fn derive(read: &dyn ReadBytes) -> Result<Self, Fault> {
+        let mut all = Vec::new();
+        for entry in read.scan::<Pages>(Span::all()) {
+            let (slug, page) = entry?;
+            let ContentPageSummary { slug, path, title, hidden, .. } = ContentPageSummary::of(slug, page);
+            all.push(PageTitle { slug, path, title: Title::of(title), is_hidden: hidden });
         }
         Ok(Self(all))
     }
@@ -192,7 +226,7 @@ pub(super) async fn suggest(page: Page) -> Result<Screen, Problem> {
     let read = page.call.read(move |view| {
         let found = match kind.as_str() {
             "collections" => best_collections(&app, view, &words)?,
-            "pages" => best_pages(view, &words)?,
+            "pages" => best_pages(&app, view, &words)?,
             _ => best_links(&app, view, &words)?,
         };
         Ok(found)
@@ -203,28 +237,46 @@ pub(super) async fn suggest(page: Page) -> Result<Screen, Problem> {
 
 fn best_collections(app: &App, view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
     let all = app.derived.get::<CollectionTitles>(view)?;
-    Ok(words.best(all.0.iter().map(|it| (it.slug.as_str(), &it.title)).collect()))
+    Ok(words.best(all.0.iter().map(|it| (it.slug.as_str(), &it.title))))
 }
 
-fn best_pages(view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
-    let all =
-        Vec::from_iter(summaries(view)?.into_iter().map(|it| (it.slug.to_string(), Title::of(it.title))));
-    Ok(words.best(all.iter().map(|(slug, title)| (slug.as_str(), title)).collect()))
+fn best_pages(app: &App, view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
+    let all = app.derived.get::<PageTitles>(view)?;
+    Ok(words.best(all.0.iter().map(|it| (it.slug.as_str(), &it.title))))
 }
 
 fn best_links(app: &App, view: &View<'_>, words: &Words) -> Result<Matches, Fault> {
-    let mut others = Vec::<(String, Title)>::new();
-    others.extend(blogs(view)?.iter().map(|blog| (format!("/blogs/{blog}"), Title::of(blog_title(blog)))));
-    others.extend(
-        summaries(view)?.into_iter().filter(|it| !it.hidden).map(|it| (it.path, Title::of(it.title))),
-    );
     let collections = app.derived.get::<CollectionTitles>(view)?;
-    let mut all = Vec::from_iter(collections.0.iter().map(|it| (it.path.as_str(), &it.title)));
-    all.extend(others.iter().map(|(path, title)| (path.as_str(), title)));
-    Ok(words.best(all))
+    let blogs = blogs(view)?;
+    let blogs =
+        Vec::from_iter(blogs.iter().map(|blog| (format!("/blogs/{blog}"), Title::of(blog_title(blog)))));
+    let pages = app.derived.get::<PageTitles>(view)?;
+    let to_collections = collections.0.iter().map(|it| (it.path.as_str(), &it.title));
+    let to_blogs = blogs.iter().map(|(path, title)| (path.as_str(), title));
+    let to_pages = pages.0.iter().filter(|it| !it.is_hidden).map(|it| (it.path.as_str(), &it.title));
+    Ok(words.best(to_collections.chain(to_blogs).chain(to_pages)))
 }
 
-fn summaries(view: &View<'_>) -> Result<Vec<ContentPageSummary>, Fault> {
-    let all = view.scan::<Pages>(Span::all());
-    all.map(|entry| entry.map(|(slug, content)| ContentPageSummary::of(slug, content))).collect()
+#[cfg(test)]
+mod tests {
+    use super::{MAX_FOUND, Title, Words};
+
+    #[test]
+    fn an_exact_value_comes_first_and_then_the_shortest_titles_in_their_order() {
+        let mut all = Vec::new();
+        for number in 0..30 {
+            all.push((format!("long-{number}"), Title::of("Green tea".to_owned())));
+        }
+        for (value, title) in [("cups", "C"), ("short", "Tea"), ("tea", "All that we brew")] {
+            all.push((value.to_owned(), Title::of(title.to_owned())));
+        }
+        let best =
+            |typed: &str| Words::of(typed).best(all.iter().map(|(value, title)| (value.as_str(), title)));
+        let found = best("tea");
+        let values = Vec::from_iter(found.rows.iter().map(|(value, _)| value.as_str()));
+        assert_eq!(values[..4], ["tea", "short", "long-0", "long-1"]);
+        assert_eq!(values[MAX_FOUND - 1..], ["long-17"]);
+        assert!(found.has_more);
+        assert!(!best("long-1").has_more);
+    }
 }
