@@ -162,6 +162,6 @@ fn having(keys: &'static str, texts: &str, part: &str, also: Option<Value>) -> L
     }
     let part = list.bind(part);
     let test = format!("key = {also} OR (SELECT instr(c0, {part}) FROM {texts}_content WHERE id = at)");
-    list.filters.push(Filter { test, cost: TEST_COST, source: None });
+    list.filters.push(Filter { test, cost: TEST_COST, bulk_test: None, source: None });
     list
 }

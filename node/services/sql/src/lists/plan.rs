@@ -47,6 +47,8 @@ pub(super) struct Filter {
     pub test: String,
     /// What the test costs beyond reading the row.
     pub cost: u64,
+    /// The same condition, for testing many rows: it reads the whole source once, and then costs next to nothing.
+    pub bulk_test: Option<String>,
     pub source: Option<Source>,
 }
 
@@ -66,8 +68,17 @@ struct Plan {
     rows: String,
     join: String,
     tests: Vec<String>,
-    /// Whether there are so many rows to sort that it is worth looking for a page in the order of the list first.
-    should_walk: bool,
+    /// The number of rows to sort, counted up to a bound. It is 0 if the source is in the order of the list.
+    unsorted: u64,
+    /// That of the source's filter.
+    bulk_test: Option<String>,
+}
+
+/// A look for a page in the order of the list, before all matches are sorted instead.
+struct Walk {
+    test: String,
+    /// The most rows that are tested.
+    rows: u64,
 }
 
 impl Plan {
@@ -101,7 +112,7 @@ impl List {
     }
 
     pub fn filter(&mut self, test: String, source: Option<Source>) {
-        self.filters.push(Filter { test, cost: 0, source });
+        self.filters.push(Filter { test, cost: 0, bulk_test: None, source });
     }
 
     /// Adds a filter that an index of the table itself answers.
@@ -197,16 +208,33 @@ impl List {
                 rows: self.sorted.clone(),
                 join: String::new(),
                 tests: self.tests(None),
-                should_walk: false,
+                unsorted: 0,
+                bulk_test: None,
             });
         };
-        let should_walk = !source.is_sorted && rows >= WALK_ROWS;
         Ok(Plan {
             rows: source.rows.clone(),
             join: source.join.clone(),
             tests: self.tests(Some(at)),
-            should_walk,
+            unsorted: if source.is_sorted { 0 } else { rows },
+            bulk_test: self.filters[at].bulk_test.clone(),
         })
+    }
+
+    /// Returns `None` if sorting the matches is likely to be cheaper.
+    fn walk(&self, db: &Connection, plan: &Plan, limit: usize) -> Result<Option<Walk>, Error> {
+        if plan.unsorted >= WALK_ROWS {
+            return Ok(Some(Walk { test: all_of(&self.tests(None)), rows: WALK_ROWS }));
+        }
+        let Some(bulk_test) = plan.bulk_test.as_ref().filter(|_| plan.unsorted > 0) else { return Ok(None) };
+        // So many entries of an index cost less than the matches' own rows, which are needed to sort them.
+        let rows = plan.unsorted * JOINED;
+        let needed = limit as u64 * row_counts::of(db, self.table)? / plan.unsorted;
+        // Matches are not spread evenly.
+        if needed * 2 > rows {
+            return Ok(None);
+        }
+        Ok(Some(Walk { test: all_of([bulk_test].into_iter().chain(&plan.tests)), rows }))
     }
 
     fn tests(&self, except: Option<usize>) -> Vec<String> {
@@ -222,12 +250,18 @@ impl List {
         limit: usize,
     ) -> Result<Vec<Keys>, Error> {
         let mut found = Vec::new();
-        if plan.should_walk {
-            let passes = format!("CASE WHEN {} THEN 1 ELSE 0 END", all_of(&self.tests(None)));
-            let walk = format!("{} LIMIT {WALK_ROWS}", self.select(&self.sorted, &passes, &all_of(&after)));
+        if let Some(Walk { test, rows }) = self.walk(db, plan, limit)? {
+            let passes = format!("CASE WHEN {test} THEN 1 ELSE 0 END");
+            let walk = self.select(&self.sorted, &passes, &all_of(&after));
+            let mut tested = 0;
             self.read(db, &walk, |keys, passes| {
                 found.extend(passes.then_some(keys));
-                Ok(if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+                tested += 1;
+                Ok(if found.len() < limit && tested < rows {
+                    ControlFlow::Continue(())
+                } else {
+                    ControlFlow::Break(())
+                })
             })?;
         }
         if found.len() < limit {

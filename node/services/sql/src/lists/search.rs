@@ -113,9 +113,10 @@ impl Index {
             selects.push("SELECT 0 AS at WHERE 0".to_owned());
         }
         let rows = format!("({})", selects.join(" UNION ALL "));
+        let bulk_test = Some(format!("+at IN {rows}"));
         let join = self.join.to_owned();
         let source = Source { rows, join, cost: JOINED, is_sorted: is_sorted && named.is_empty() };
-        list.filters.push(Filter { test, cost: TEST_COST, source: Some(source) });
+        list.filters.push(Filter { test, cost: TEST_COST, bulk_test, source: Some(source) });
         Ok(())
     }
 

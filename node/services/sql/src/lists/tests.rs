@@ -623,3 +623,25 @@ async fn the_count_of_a_sale_follows_its_products() {
     bench.desk.harness.ok(catalog::DeleteProduct { id: ids[1], if_revision: None });
     assert!(counts(&bench).await.is_empty());
 }
+
+#[tokio::test]
+async fn a_page_of_a_frequent_word_is_found_without_sorting_its_matches() {
+    let mut bench = Bench::new();
+    for (number, name) in ["Zoe", "Eve", "Zoe", "Eve"].into_iter().enumerate() {
+        let mut personal = personal(&format!("{number}@example.com"));
+        personal.0.name = Some(name.into());
+        bench.desk.harness.pass_millis(1_000);
+        bench.desk.harness.ok(CreateCustomer { owner: None, personal });
+    }
+    let found = bench.read(|db| {
+        let db = &*db;
+        let plan = plans(customers(db, &query(&json!({"q": "zoe", "limit": 1}))));
+        let ids = items!(customers, each_customer, db, json!({"q": "zoe"}));
+        let select = "SELECT email FROM customers WHERE id = ?";
+        let emails: Vec<String> = ids.iter().map(|id| column(db, select, id)).collect();
+        Ok((plan, emails))
+    });
+    let (plan, emails) = found.await.unwrap();
+    assert_eq!(emails, ["2@example.com", "0@example.com"]);
+    assert!(plan.contains("sqlite_autoindex_customers_1") && !plan.contains("TEMP B-TREE"), "{plan}");
+}
