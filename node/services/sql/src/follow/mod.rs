@@ -4,6 +4,7 @@
 //! they are now, and replaces their rows. Rows are absolute, so a key may be written any number of times.
 
 mod catch_up;
+mod erasure;
 mod hashes;
 mod pace;
 mod position;

@@ -316,7 +316,8 @@ async fn an_erased_customer_is_in_no_byte_of_any_file() {
             std::fs::read_dir(&directory).unwrap().map(|file| std::fs::read(file.unwrap().path()).unwrap());
         String::from_utf8_lossy(&files.collect::<Vec<_>>().concat()).into_owned()
     };
-    for group in customers.chunks(100) {
+    // A small group is deleted from the word indexes, and a large one has them built again.
+    for group in [&customers[..50], &customers[50..150], &customers[150..200], &customers[200..]] {
         bench.catch_up().await;
         // The search index stores only the end of a word that starts like the one before.
         let stored = |bytes: String| group.iter().filter(|(_, name)| bytes.contains(&name[4..12])).count();

@@ -8,8 +8,8 @@ use rusqlite::types::Value;
 use rusqlite::{Connection, OpenFlags, OptionalExtension, params, params_from_iter};
 use storage::Raw;
 
-use super::hashes;
 use super::position::Position;
+use super::{erasure, hashes};
 use crate::derived::{self, Changes};
 use crate::difference::Difference;
 use crate::record::{Record, Statements};
@@ -221,15 +221,28 @@ impl Writer {
     }
 
     fn write_full_text(&self, full_text: FullText, changes: &mut Option<Changes>) -> Result<(), Error> {
+        let mut by_table = BTreeMap::<&str, Vec<_>>::new();
         for ((table, rowid), (rows, age)) in full_text {
             let statements = &self.statements[table];
             let owner = [Value::Integer(rowid)];
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
-            let difference = Difference::of(&stored, &rows);
-            replace(&self.db, statements, &owner, &stored, &difference)?;
-            if let Some(changes) = changes {
-                changes.note(statements.table, &stored, &rows, &difference)?;
+            if stored == rows {
+                continue;
             }
+            if let Some(changes) = changes {
+                changes.note(statements.table, &stored, &rows, &Difference::of(&stored, &rows))?;
+            }
+            by_table.entry(table).or_default().push((owner, stored, rows));
+        }
+        for (table, records) in by_table {
+            let statements = &self.statements[table];
+            let deletions = records.iter().filter(|(_, stored, _)| !stored.is_empty()).count();
+            erasure::with_deletions(&self.db, statements.table, deletions, || {
+                for (owner, stored, rows) in &records {
+                    replace(&self.db, statements, owner, stored, &Difference::of(stored, rows))?;
+                }
+                Ok(())
+            })?;
         }
         Ok(())
     }
@@ -336,9 +349,11 @@ mod tests {
     use shop::inventory::{CreateLocation, SetStock, Stock};
     use shop::money::Money;
     use shop::testing::Harness;
+    use shop::user::fixtures::create_customer;
+    use shop::user::{Customers, EraseCustomer};
     use storage::{Direction, KeyRange, Raw, ReadBytes, TableId};
 
-    use super::{Position, Writer};
+    use super::{Position, Writer, erasure};
     use crate::derived;
 
     fn records(harness: &Harness, table: TableId) -> Vec<(Raw, Raw)> {
@@ -385,5 +400,35 @@ mod tests {
     #[test]
     fn a_change_of_one_price_does_not_write_the_rows_of_other_variants() {
         assert!(rows_written(100) < 2 * rows_written(3));
+    }
+
+    #[test]
+    fn a_large_erasure_builds_the_index_again_and_leaves_no_word() {
+        let mut harness = Harness::new();
+        create_customer(&mut harness, None, "sancho@example.com");
+        let emails = (0..erasure::MIN_DELETIONS).map(|number| format!("quixote-{number}@example.com"));
+        let erased = Vec::from_iter(emails.map(|email| create_customer(&mut harness, None, &email)));
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("model");
+        let position = Position { index: 1, newest: 1, digest: None };
+        let mut writer = Writer::create(&file).unwrap();
+        writer.load(&records(&harness, TableId::of::<Customers>())).unwrap();
+        writer.finish(&position).unwrap();
+        let has_word = || std::fs::read(&file).unwrap().windows(6).any(|bytes| bytes == b"uixote");
+        assert!(has_word());
+
+        for id in erased {
+            harness.ok(EraseCustomer { id, client: None, orders_after: None });
+        }
+        let changed = records(&harness, TableId::of::<Customers>());
+        let mut writer = Writer::open(&file).unwrap();
+        writer.update(changed.iter().map(|(key, value)| (&**key, Some(value))), &position).unwrap();
+        writer.purge().unwrap();
+        let number = |select: &str| -> u64 { writer.db.query_one(select, [], |row| row.get(0)).unwrap() };
+        assert_eq!(number("SELECT count(*) FROM customer_words WHERE customer_words MATCH 'example'"), 1);
+        assert_eq!(number("SELECT v FROM customer_words_config WHERE k = 'secure-delete'"), 1);
+        // A secure deletion would have raised the format to 5.
+        assert_eq!(number("SELECT v FROM customer_words_config WHERE k = 'version'"), 4);
+        assert!(!has_word());
     }
 }
