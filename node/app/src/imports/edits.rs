@@ -13,9 +13,8 @@ pub(super) fn check_product(
     age: FileAge,
     later: &mut LaterWrites,
 ) -> Result<Option<Detail>, Fault> {
-    let known = catalog::product_by_slug(view, &content.slug)?;
-    let is_harmless = match known {
-        Some((_, product)) => product.has(content),
+    let is_harmless = match catalog::indexed_product_by_slug(view, &content.slug)? {
+        Some(product) => product.has(content),
         None => !later.has_deletions(),
     };
     if is_harmless {

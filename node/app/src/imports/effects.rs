@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use shop::catalog::{self, Content, Slug, Status};
+use shop::catalog::{self, Content, Product, Slug, Status};
 use shop::{Detail, detail};
 use storage::{Fault, View};
 
@@ -35,7 +35,7 @@ pub struct ProductEffects {
 
 impl ProductEffects {
     pub fn of(view: &View<'_>, after: &Content) -> Result<Self, Fault> {
-        let before = catalog::product_by_slug(view, &after.slug)?.map(|(_, product)| product.content());
+        let before = catalog::indexed_product_by_slug(view, &after.slug)?;
         let mut found = Self { slug: after.slug.clone(), effects: Vec::new(), removed_variants: 0 };
         let was_published = before.as_ref().is_some_and(|before| before.status == Status::Published);
         let is_published = after.status == Status::Published;
@@ -47,7 +47,7 @@ impl ProductEffects {
         Ok(found)
     }
 
-    fn compare(&mut self, before: &Content, after: &Content, is_published: bool) {
+    fn compare(&mut self, before: &Product, after: &Content, is_published: bool) {
         let by_sku =
             BTreeMap::from_iter(after.variants.iter().enumerate().map(|(at, it)| (&it.sku, (at, it))));
         let mut positions = Vec::new();

@@ -121,8 +121,8 @@ pub fn revisions<'a>(
 ) -> Result<Revisions, Fault> {
     let mut revisions = Revisions::new();
     for content in products {
-        let known = catalog::product_by_slug(view, &content.slug)?;
-        revisions.insert(content.slug.clone(), known.map_or(0, |(_, product)| product.revision));
+        let known = catalog::indexed_product_by_slug(view, &content.slug)?;
+        revisions.insert(content.slug.clone(), known.map_or(0, |product| product.revision));
     }
     Ok(revisions)
 }

@@ -62,8 +62,8 @@ pub use product::{
 };
 pub use quantity_rule::{Quantities, QuantityRule};
 pub use queries::{
-    Filter, categories, category, indexed_product, newest_ids, product, product_by_slug, product_id,
-    products, published_ids, sku,
+    Filter, categories, category, indexed_product, indexed_product_by_slug, newest_ids, product,
+    product_by_slug, product_id, products, published_ids, sku,
 };
 pub use save::check_product;
 pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, SaleTerms, Sku, SkuRecord, Skus};

@@ -192,12 +192,40 @@ impl Product {
 
     /// Returns whether the product has this content already.
     pub fn has(&self, content: &Content) -> bool {
-        let stored = |variant| VariantContent {
-            details: content.details_of(variant),
-            ..VariantContent::clone(variant)
+        let Content {
+            title,
+            slug,
+            description,
+            status,
+            category,
+            category_title: _,
+            vendor,
+            tags,
+            options,
+            variants,
+            images,
+            details,
+        } = content;
+        let is_same = |(stored, new): (&Variant, &VariantContent)| {
+            let VariantContent { sku, options, prices, backorder, details: _ } = new;
+            stored.sku == *sku
+                && stored.options == *options
+                && stored.prices == *prices
+                && stored.backorder == *backorder
+                && stored.details == content.details_of(new)
         };
-        let variants = content.variants.iter().map(stored).collect();
-        self.content() == Content { category_title: None, variants, ..content.clone() }
+        self.title == *title
+            && self.slug == *slug
+            && self.description == *description
+            && self.status == *status
+            && self.category == *category
+            && self.vendor == *vendor
+            && self.tags == *tags
+            && self.options == *options
+            && self.images == *images
+            && self.details == *details
+            && self.variants.len() == variants.len()
+            && self.variants.iter().zip(variants).all(is_same)
     }
 }
 

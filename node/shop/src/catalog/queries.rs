@@ -68,6 +68,17 @@ pub fn product_by_slug(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<(Prod
     }
 }
 
+/// As [`indexed_product`], by slug.
+pub fn indexed_product_by_slug(
+    read: &dyn ReadBytes,
+    slug: &Slug,
+) -> Result<Option<Arc<IndexedProduct>>, Fault> {
+    match product_id(read, slug)? {
+        Some(id) => indexed_product(read, id),
+        None => Ok(None),
+    }
+}
+
 /// Returns a SKU's record.
 pub fn sku(read: &dyn ReadBytes, sku: &Sku) -> Result<Option<SkuRecord>, Fault> {
     read.get::<Skus>(sku)

@@ -86,12 +86,20 @@ impl RecordChange {
         Ok(Self::new(kind, object, subject.name(read, before, after)?, before, after))
     }
 
+    pub(super) fn of_bytes(
+        read: &dyn ReadBytes,
+        subject: &Subject,
+        before: Option<&[u8]>,
+        after: Option<&[u8]>,
+    ) -> Result<Self, Fault> {
+        let [before, after] = subject.documents_to_compare(before, after)?;
+        Self::of(read, subject, &before, &after)
+    }
+
     /// Describes a record that an import has written.
     pub fn of_written(read: &dyn ReadBytes, written: &Written) -> Result<Option<Self>, Fault> {
         let Some(subject) = Subject::of(written.table, &written.key)? else { return Ok(None) };
-        let before = subject.version(written.before.as_deref())?;
-        let after = subject.version(written.after.as_deref())?;
-        Self::of(read, &subject, &before.document, &after.document).map(Some)
+        Self::of_bytes(read, &subject, written.before.as_deref(), written.after.as_deref()).map(Some)
     }
 
     /// Describes a record of an audit entry. One that was too large for the trail has no fields.
@@ -157,7 +165,10 @@ fn kind_of(table: u8) -> &'static str {
 
 /// Returns whether a value's members are fields of their own. Those of an amount of money are not.
 pub(super) fn has_fields(value: &Value) -> bool {
-    value.as_object().is_some_and(|members| members.len() != 2 || !members.contains_key("currency"))
+    // An object under that name is a variant with this SKU.
+    value
+        .as_object()
+        .is_some_and(|members| members.len() != 2 || members.get("currency").is_none_or(Value::is_object))
 }
 
 /// Returns the names of the members that any of the values has.

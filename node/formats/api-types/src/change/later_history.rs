@@ -13,7 +13,7 @@ use super::difference::RecordChange;
 use super::later::FileAge;
 use super::later_imports::{ImportedWrites, Reach, Source};
 use super::later_trail::UNDO_IMPORT;
-use super::subject::{Subject, Version};
+use super::subject::Subject;
 use super::undo::differs_by_copies;
 
 /// How many of a record's latest writes are read from the trail, and from imports.
@@ -21,7 +21,7 @@ const MAX_WRITES: usize = 50;
 
 #[derive(Default)]
 pub(super) struct History {
-    /// Newest first, without undone imports and copies of images. Those before the file's time are reliable only if
+    /// Newest first, without undone imports and copies of images. It has those before the file's time only if
     /// [`FileAge::may_be_older`] is set.
     pub edits: Vec<Edit>,
     /// The time of the version before these edits, unless an import has created the record with it. Any of its fields may be
@@ -39,7 +39,9 @@ pub(super) struct Edit {
 #[derive(Clone)]
 struct State {
     at: Timestamp,
-    version: Version,
+    revision: u64,
+    /// Most states are never compared, so they have no document.
+    bytes: Option<Vec<u8>>,
 }
 
 /// The revision alone starts again when a record is deleted and created again.
@@ -69,13 +71,12 @@ impl History {
     ) -> Result<Self, Fault> {
         let mut history = Self::default();
         let current = State::of(subject, subject.stored(read)?.as_deref())?;
-        let Some(mut state) = current.filter(|state| age.may_be_older || state.at > age.made_at) else {
-            return Ok(history);
-        };
+        let matters = |state: &State| age.may_be_older || state.at > age.made_at;
+        let Some(mut state) = current.filter(matters) else { return Ok(history) };
         let mut writes = needed_writes(read, subject, &state, age, imported)?;
         let mut has_undo = false;
         // Each round uses up a write, or goes to the state of one.
-        loop {
+        while matters(&state) {
             let Write { before, after, author } = match writes.remove(&state.key()) {
                 Some(write) => write,
                 None => missing_write(subject, state, &writes)?,
@@ -86,7 +87,7 @@ impl History {
                 return Ok(history);
             };
             let edit = |source: Option<Source>| {
-                RecordChange::of(read, subject, &before.version.document, &after.version.document)
+                RecordChange::of_bytes(read, subject, before.bytes.as_deref(), after.bytes.as_deref())
                     .map(|change| Edit { at: after.at, change, source })
             };
             match author {
@@ -98,18 +99,18 @@ impl History {
             }
             state = before;
         }
+        Ok(history)
     }
 }
 
 impl State {
     fn of(subject: &Subject, bytes: Option<&[u8]>) -> Result<Option<Self>, Fault> {
-        let version = subject.version(bytes)?;
-        let at = subject.updated_at(bytes)?.unwrap_or_default();
-        Ok((!version.document.is_null()).then_some(Self { at, version }))
+        let stamp = subject.stamp(bytes)?;
+        Ok(stamp.map(|(at, revision)| Self { at, revision, bytes: bytes.map(<[u8]>::to_vec) }))
     }
 
     fn key(&self) -> StateKey {
-        (self.at, self.version.revision)
+        (self.at, self.revision)
     }
 }
 
@@ -186,7 +187,7 @@ fn known_writes(
 
 /// Returns one write in place of all that lie between a state and the last known one before it.
 fn missing_write(subject: &Subject, after: State, known: &BTreeMap<StateKey, Write>) -> Result<Write, Fault> {
-    let last = known.range(..after.key()).next_back().filter(|_| after.version.revision > 1);
+    let last = known.range(..after.key()).next_back().filter(|_| after.revision > 1);
     let Some((_, Write { after: before, .. })) = last else {
         return Ok(Write { before: None, after, author: Author::Anybody });
     };
@@ -194,7 +195,8 @@ fn missing_write(subject: &Subject, after: State, known: &BTreeMap<StateKey, Wri
         Author::Import(source) => source.undo.as_ref().is_some_and(|undo| undo.contains(&after.at)),
         _ => false,
     });
-    let author = match differs_by_copies(subject, &before.version, &after.version) {
+    let version = |state: &State| subject.version(state.bytes.as_deref());
+    let author = match differs_by_copies(subject, &version(before)?, &version(&after)?) {
         Err(Halt::Fault(fault)) => return Err(fault),
         _ if is_undo => Author::Undo,
         Ok(true) => Author::ImageCopy,

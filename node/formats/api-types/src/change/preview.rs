@@ -1,12 +1,13 @@
 //! What the commands of an import would change.
 
 use serde_json::{Value, json};
+use shop::catalog::Content;
 use shop::user::{InternalDetails, Personal};
 use shop::{Command, Private, catalog, inventory, past_order, storefront, subscriber, user};
 use storage::{Fault, ReadBytes};
 
 use super::difference::RecordChange;
-use super::subject::{Subject, category_document, product_document};
+use super::subject::{Subject, category_document, product_document, products_to_compare};
 
 /// Returns the changes that a command would make now, if the shop accepts it.
 pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChange>, Fault> {
@@ -23,15 +24,7 @@ pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChan
     match command {
         Command::Catalog(catalog::Command::UpsertProducts(upsert)) => {
             for content in &upsert.products {
-                let after = product_document(content.clone());
-                changes.extend(match catalog::product_id(read, &content.slug)? {
-                    Some(id) => compare(Subject::Product(id), after)?,
-                    None => {
-                        let object = format!("products/{}", content.slug);
-                        let name = content.title.clone();
-                        Some(RecordChange::new("product", object, name, &Value::Null, &after))
-                    }
-                });
+                changes.extend(product(read, content)?);
             }
         }
         Command::Catalog(catalog::Command::CreateCategory(create)) => {
@@ -87,6 +80,21 @@ pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChan
         _ => {}
     }
     Ok(changes)
+}
+
+fn product(read: &dyn ReadBytes, content: &Content) -> Result<Option<RecordChange>, Fault> {
+    if let Some(id) = catalog::product_id(read, &content.slug)?
+        && let Some(known) = catalog::indexed_product(read, id)?
+    {
+        let [before, after] = products_to_compare(known.content(), content.clone());
+        let is_changed = before != after;
+        return is_changed
+            .then(|| RecordChange::of(read, &Subject::Product(id), &before, &after))
+            .transpose();
+    }
+    let object = format!("products/{}", content.slug);
+    let after = product_document(content.clone());
+    Ok(Some(RecordChange::new("product", object, content.title.clone(), &Value::Null, &after)))
 }
 
 fn consent(read: &dyn ReadBytes, email: &str, is_given: bool) -> Result<RecordChange, Fault> {

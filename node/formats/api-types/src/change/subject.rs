@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use shop::catalog::{Categories, CategoryDetails, Content, Products, Sku, Slug};
+use shop::catalog::{Categories, CategoryDetails, Content, Product, Products, Sku, Slug};
 use shop::ids::{LocationId, PastOrderId, ProductId};
 use shop::inventory::{Stock, StockRow, queries};
 use shop::past_order::PastOrders;
@@ -70,12 +70,16 @@ impl Subject {
         matches!(self, Self::Product(_) | Self::Category(_) | Self::Page(_) | Self::Storefront)
     }
 
-    pub fn updated_at(&self, bytes: Option<&[u8]>) -> Result<Option<Timestamp>, Fault> {
+    /// Returns the time and the revision of a version, if the record exists and has times.
+    pub fn stamp(&self, bytes: Option<&[u8]>) -> Result<Option<(Timestamp, u64)>, Fault> {
         Ok(match self {
-            Self::Product(_) => decoded::<Products>(bytes)?.map(|product| product.updated_at),
-            Self::Category(_) => decoded::<Categories>(bytes)?.map(|category| category.updated_at),
-            Self::Page(_) => decoded::<Pages>(bytes)?.map(|page| page.updated_at),
-            Self::Storefront => decoded::<StorefrontTable>(bytes)?.map(|storefront| storefront.updated_at),
+            Self::Product(_) => decoded::<Products>(bytes)?.map(|it| (it.updated_at, it.revision)),
+            Self::Category(_) => decoded::<Categories>(bytes)?.map(|it| (it.updated_at, it.revision)),
+            Self::Page(_) => decoded::<Pages>(bytes)?.map(|it| (it.updated_at, it.revision)),
+            Self::Storefront => {
+                let storefront = decoded::<StorefrontTable>(bytes)?.unwrap_or_default();
+                Some((storefront.updated_at, storefront.revision))
+            }
             _ => None,
         })
     }
@@ -147,6 +151,20 @@ impl Subject {
         }
     }
 
+    /// Returns the documents of two versions, for a comparison. They may lack parts that are the same in both.
+    pub fn documents_to_compare(
+        &self,
+        before: Option<&[u8]>,
+        after: Option<&[u8]>,
+    ) -> Result<[Value; 2], Fault> {
+        if let (Self::Product(_), Some(before), Some(after)) = (self, before, after) {
+            let before = Product::decode(before)?.content();
+            let after = Product::decode(after)?.content();
+            return Ok(products_to_compare(before, after));
+        }
+        Ok([self.version(before)?.document, self.version(after)?.document])
+    }
+
     /// Decodes the stored bytes of the record.
     pub fn version(&self, bytes: Option<&[u8]>) -> Result<Version, Fault> {
         let version = match self {
@@ -179,6 +197,19 @@ impl Subject {
 
 pub(super) fn product_document(content: Content) -> Value {
     json!(ProductDocument::from(content))
+}
+
+/// Returns the documents of two contents. If both have the same SKUs, they lack the variants that are the same: thousands of
+/// them would be slow to build.
+pub(super) fn products_to_compare(mut before: Content, mut after: Content) -> [Value; 2] {
+    if before.variants.iter().map(|old| &old.sku).eq(after.variants.iter().map(|new| &new.sku)) {
+        let pairs = std::mem::take(&mut before.variants).into_iter().zip(std::mem::take(&mut after.variants));
+        for (old, new) in pairs.filter(|(old, new)| old != new) {
+            before.variants.push(old);
+            after.variants.push(new);
+        }
+    }
+    [before, after].map(product_document)
 }
 
 pub(super) fn category_document(title: &str, details: &CategoryDetails) -> Value {

@@ -1,6 +1,8 @@
 use serde_json::{Value, json};
+use shop::catalog::fixtures::with_variants;
 
 use super::RecordChange;
+use super::subject::{product_document, products_to_compare};
 
 fn fields(before: &Value, after: &Value) -> Value {
     json!(RecordChange::new("product", String::new(), String::new(), before, after).fields)
@@ -17,6 +19,22 @@ fn a_new_variant_shows_only_its_price_and_money_is_one_field() {
         {"path": ["variants", "B", "prices"], "before": null, "after": [price(3)]},
     ]);
     assert_eq!(fields(&before, &after), expected);
+}
+
+#[test]
+fn a_comparison_of_products_needs_only_the_variants_that_differ() {
+    let mut before = with_variants(9);
+    before.variants[2].sku = "currency".parse().unwrap();
+    let mut repriced = before.clone();
+    repriced.variants[2].prices[0].amount = 1;
+    repriced.variants[7].prices[0].amount = 2;
+    let mut reordered = repriced.clone();
+    reordered.variants.swap(0, 1);
+    for (after, needed) in [(repriced, 2), (reordered, 9)] {
+        let [old, new] = products_to_compare(before.clone(), after.clone());
+        assert_eq!(new["variants"].as_object().unwrap().len(), needed);
+        assert_eq!(fields(&old, &new), fields(&product_document(before.clone()), &product_document(after)));
+    }
 }
 
 #[test]

@@ -250,7 +250,7 @@ impl Survey {
             let Some(record) = record.filter(|_| columns.changes_variants()) else { continue };
             let content = match products.entry(record.product) {
                 Entry::Occupied(entry) => entry.into_mut(),
-                Entry::Vacant(entry) => match catalog::product(read, record.product)? {
+                Entry::Vacant(entry) => match catalog::indexed_product(read, record.product)? {
                     Some(product) => entry.insert(product.content()),
                     None => continue,
                 },
