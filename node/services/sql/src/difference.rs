@@ -8,19 +8,18 @@ use rusqlite::types::Value;
 use crate::schema::Row;
 
 /// The rows that only one of two lists has. A row that has changed is both removed and added.
-#[derive(Default)]
 pub(crate) struct Difference<'a> {
     pub removed: Vec<&'a Row>,
     pub added: Vec<&'a Row>,
 }
 
 impl<'a> Difference<'a> {
-    /// The order of the rows does not matter.
+    /// The order of the rows does not matter. Neither list has a row twice.
     pub fn of(before: &'a [Row], after: &'a [Row]) -> Self {
-        if before == after {
-            return Self::default();
-        }
-        Self { removed: without(before, after), added: without(after, before) }
+        // Most rows keep their place, and need no sorting.
+        let old = not_in_place(before, after);
+        let new = not_in_place(after, before);
+        Self { removed: without(&old, &new), added: without(&new, &old) }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -42,13 +41,20 @@ pub(crate) fn count_differences(db: &Connection, stored: &str, expected: &str) -
     db.query_one(&select, [], |row| row.get(0))
 }
 
-fn without<'a>(rows: &'a [Row], others: &[Row]) -> Vec<&'a Row> {
+fn not_in_place<'a>(rows: &'a [Row], others: &[Row]) -> Vec<&'a Row> {
+    rows.iter().enumerate().filter(|&(at, row)| others.get(at) != Some(row)).map(|(_, row)| row).collect()
+}
+
+fn without<'a>(rows: &[&'a Row], others: &[&Row]) -> Vec<&'a Row> {
     if rows.is_empty() {
         return Vec::new();
     }
-    let mut sorted = Vec::from_iter(others);
+    let mut sorted = others.to_vec();
     sorted.sort_by(|one, other| compare_rows(one, other));
-    rows.iter().filter(|row| sorted.binary_search_by(|other| compare_rows(other, row)).is_err()).collect()
+    rows.iter()
+        .copied()
+        .filter(|row| sorted.binary_search_by(|other| compare_rows(other, row)).is_err())
+        .collect()
 }
 
 fn compare_rows(one: &[Value], other: &[Value]) -> Ordering {

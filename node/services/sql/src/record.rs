@@ -2,12 +2,14 @@
 
 use rusqlite::types::Value;
 use rusqlite::{Connection, params_from_iter};
+use shop::catalog::Products;
 use shopnode_base::terms::STORE;
 use storage::key::successor;
 use storage::{Digests, Direction, Fault, KeyRange, Raw, ReadBytes, TableId, Value as _, View};
 
+use crate::Error;
 use crate::schema::{Row, Rows, Table};
-use crate::tables::SOURCES;
+use crate::tables::{SOURCES, product_hashes};
 
 /// The most records and bytes in one step of a scan.
 const SCAN_RECORDS: usize = 256;
@@ -22,7 +24,20 @@ pub(crate) trait Projected: storage::Table {
     fn owner(key: &Self::Key) -> Vec<Value>;
 
     fn rows(key: &Self::Key, record: &Self::Value, rows: &mut Rows);
+
+    /// Adds further rows, which are slow to make and rarely change. If `stored_hash` shows that the database has them, it
+    /// returns their tables instead.
+    fn stable_rows(
+        _key: &Self::Key,
+        _record: Self::Value,
+        _stored_hash: Option<i64>,
+        _rows: &mut Rows,
+    ) -> Result<Tables, Fault> {
+        Ok(&[])
+    }
 }
+
+pub(crate) type Tables = &'static [&'static Table];
 
 /// A [`Projected`] table without its types.
 pub(crate) struct Source {
@@ -31,16 +46,20 @@ pub(crate) struct Source {
     project: Project,
 }
 
-type Project = fn(&[u8], Option<&Raw>, &mut Rows) -> Result<Vec<Value>, Fault>;
+/// Returns the owner, and the tables that it has left out.
+type Project = fn(&[u8], Option<&Raw>, Option<i64>, &mut Rows) -> Result<(Vec<Value>, Tables), Fault>;
 
 impl Source {
     pub const fn of<T: Projected>() -> Source {
-        let project: Project = |key, value, rows| {
+        let project: Project = |key, value, stored_hash, rows| {
             let key = storage::key_of::<T>(key)?;
+            let mut unchanged: Tables = &[];
             if let Some(value) = value {
-                T::rows(&key, &T::Value::decode(value)?, rows);
+                let record = T::Value::decode(value)?;
+                T::rows(&key, &record, rows);
+                unchanged = T::stable_rows(&key, record, stored_hash, rows)?;
             }
-            Ok(T::owner(&key))
+            Ok((T::owner(&key), unchanged))
         };
         Source { id: TableId::of::<T>(), tables: T::TABLES, project }
     }
@@ -92,18 +111,39 @@ pub(crate) struct Record {
     pub source: &'static Source,
     pub owner: Vec<Value>,
     rows: Rows,
+    /// The tables whose stored rows are right, and are missing in `rows`.
+    unchanged: Tables,
 }
 
 impl Record {
     /// Returns `None` for a whole key that belongs to no source.
     pub fn of(key: &[u8], value: Option<&Raw>) -> Result<Option<Record>, Fault> {
+        Self::project(key, value, None)
+    }
+
+    /// As [`Record::of`], but it may leave out the rows of tables that are [unchanged](Record::is_unchanged) in `db`.
+    pub fn of_change(db: &Connection, key: &[u8], value: Option<&Raw>) -> Result<Option<Record>, Error> {
+        let mut stored_hash = None;
+        if TableId::of::<Products>().has_whole_key(key)
+            && let Some(product) = Self::of(key, None)?
+        {
+            stored_hash = product_hashes::stored(db, &product.owner)?;
+        }
+        Ok(Self::project(key, value, stored_hash)?)
+    }
+
+    pub fn is_unchanged(&self, table: &Table) -> bool {
+        self.unchanged.iter().any(|other| other.name == table.name)
+    }
+
+    fn project(key: &[u8], value: Option<&Raw>, stored_hash: Option<i64>) -> Result<Option<Record>, Fault> {
         let Some(source) = SOURCES.iter().find(|source| source.id.has_whole_key(key)) else {
             return Ok(None);
         };
         let Some(key) = key[1..].strip_prefix(&STORE.0.to_be_bytes()[..]) else { return Ok(None) };
         let mut rows = Rows::default();
-        let owner = (source.project)(key, value, &mut rows)?;
-        Ok(Some(Record { source, owner, rows }))
+        let (owner, unchanged) = (source.project)(key, value, stored_hash, &mut rows)?;
+        Ok(Some(Record { source, owner, rows, unchanged }))
     }
 
     /// Removes and returns the rows of one table.

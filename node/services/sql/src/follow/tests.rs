@@ -8,6 +8,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rusqlite::Connection;
 use shop::actor::Caller;
+use shop::catalog::fixtures::{create, with_variants};
 use shop::catalog::{Backorder, Content, DeleteProduct, Products, SkuRecord, Skus, Status, UpdateProduct};
 use shop::ids::CustomerId;
 use shop::order::testing::{Desk, lines, sku};
@@ -103,6 +104,35 @@ fn delete_product(desk: &mut Desk, name: &str) {
     let content = Content { status: Status::Archived, ..product.content() };
     desk.harness.ok(UpdateProduct { id, if_revision: product.revision, content });
     desk.harness.ok(DeleteProduct { id, if_revision: None });
+}
+
+#[tokio::test]
+async fn new_prices_do_not_make_the_other_rows_of_a_product_again() {
+    let mut bench = Bench::new();
+    let mut content = with_variants(4);
+    content.variants.remove(1);
+    content.slug = "wide".parse().unwrap();
+    content.tags = vec!["green".into()];
+    let (id, _) = create(&mut bench.desk.harness, content.clone());
+    bench.catch_up().await;
+
+    content.variants[1].prices[0].amount = 1;
+    bench.desk.harness.ok(UpdateProduct { id, if_revision: 1, content: content.clone() });
+    bench.catch_up().await;
+    assert_matches(&bench.model).await;
+
+    // Whoever compares this row repairs it.
+    let db = crate::testing::connect(&bench.model.shared.file());
+    db.execute_batch("UPDATE admin_product_tags SET tag = 'wrong' WHERE tag = 'green'").unwrap();
+    content.variants[1].prices[0].amount = 2;
+    bench.desk.harness.ok(UpdateProduct { id, if_revision: 2, content: content.clone() });
+    bench.catch_up().await;
+    assert_eq!(check(&bench.model).await.examples, [format!("admin_product_tags: the rows of {id} differ")]);
+
+    content.variants[1].options = vec!["sack".into()];
+    bench.desk.harness.ok(UpdateProduct { id, if_revision: 3, content });
+    bench.catch_up().await;
+    assert_matches(&bench.model).await;
 }
 
 /// Returns a log of random commands. Some are rejected.

@@ -208,7 +208,7 @@ impl Writer {
             Age::Stored => Some(Changes::new(&self.db)?),
         };
         for (key, value) in records {
-            let Some(record) = Record::of(key, value)? else { continue };
+            let Some(record) = Record::of_change(&self.db, key, value)? else { continue };
             if hashes::is_hashed(key) || value.is_none() {
                 let age = if hashes::note(&self.db, key, value)? { Age::New } else { age };
                 self.write_record(record, age, &mut full_text, &mut changes)?;
@@ -259,6 +259,9 @@ impl Writer {
         let tables = record.source.tables;
         let mut rowid = None;
         for (position, table) in tables.iter().enumerate() {
+            if record.is_unchanged(table) {
+                continue;
+            }
             let statements = &self.statements[table.name];
             let rows = record.take(table);
             if table.is_full_text() {

@@ -102,12 +102,17 @@ pub(crate) fn encode(id: ProductId, product: &Product) -> Vec<u8> {
         }
     }
     let mut variants = Vec::new();
+    // Many variants share each value of an option.
+    let mut positions = BTreeMap::new();
     for variant in &product.variants {
         let options = product.options.iter().zip(&variant.options).take(MAX_OPTIONS);
         variants.push(options.len() as u8);
-        for (name, value) in options {
-            let text = format!("{}:{value}", name.replace(':', ""));
-            variants.extend(add(Choice::option(&text), &text).to_le_bytes());
+        for (option, (name, value)) in options.enumerate() {
+            let position: u16 = *positions.entry((option, value)).or_insert_with(|| {
+                let text = format!("{}:{value}", name.replace(':', ""));
+                add(Choice::option(&text), &text)
+            });
+            variants.extend(position.to_le_bytes());
         }
         let prices = prices(id, product, variant);
         variants.extend((prices.len() as u32).to_le_bytes());

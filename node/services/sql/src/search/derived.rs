@@ -160,6 +160,8 @@ pub(super) struct SalesChange {
 #[derive(Default)]
 pub(crate) struct Changes {
     products: BTreeSet<String>,
+    /// Those of them of which more than prices may have changed.
+    rewritten: BTreeSet<String>,
     /// The SKUs that have sold out at a location, or are back.
     skus: BTreeSet<String>,
     /// The full-text tables whose words have changed.
@@ -179,6 +181,9 @@ impl Changes {
         let any = before.first().or(after.first());
         match table.name {
             "products" => self.products.extend(any.map(|row| text(table, row, "id").to_owned())),
+            "admin_product_hashes" => {
+                self.rewritten.extend(any.map(|row| text(table, row, "product_id").to_owned()))
+            }
             "catalog_titles" | "catalog_attributes" | "catalog_descriptions" | "catalog_fields"
                 if !are_same(before, after) =>
             {
@@ -218,11 +223,12 @@ impl Changes {
         let mut select = db.prepare_cached("SELECT product_id FROM variants WHERE sku = ?")?;
         for sku in &self.skus {
             for product in select.query_map([sku], |row| row.get(0))? {
-                self.products.insert(product?);
+                self.rewritten.insert(product?);
             }
         }
+        self.products.extend(self.rewritten.iter().cloned());
         let changes = self.write_listings(db)?;
-        sold_out::update(db, &self.products)?;
+        sold_out::update(db, &self.rewritten)?;
         Ok(Written { sales: add_sales(db, self.sales)?, changes })
     }
 
@@ -253,9 +259,13 @@ impl Changes {
         let insert = format!("INSERT INTO catalog_listings {LISTINGS} WHERE products.id = ?");
         for statement in ["DELETE FROM catalog_listings WHERE product_id = ?", insert.as_str()] {
             let mut statement = db.prepare_cached(statement)?;
-            self.products.iter().try_for_each(|product| statement.execute([product]).map(drop))?;
+            self.rewritten.iter().try_for_each(|product| statement.execute([product]).map(drop))?;
         }
-        Ok(())
+        // New prices need no look at the stock of each variant.
+        let mut update = db.prepare_cached(
+            "UPDATE catalog_listings SET card = (SELECT card FROM catalog_cards WHERE product_id = ?1) WHERE product_id = ?1",
+        )?;
+        self.products.difference(&self.rewritten).try_for_each(|product| update.execute([product]).map(drop))
     }
 }
 

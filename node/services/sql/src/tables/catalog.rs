@@ -3,20 +3,37 @@
 use std::collections::BTreeSet;
 
 use rusqlite::types::Value;
-use shop::catalog::{Categories, Category, Product, Products, Slug, Variant};
+use shop::catalog::{Categories, Category, Product, Products, Slug, Status, Variant};
 use shop::ids::ProductId;
 use shop::money::Money;
 use shop::user::Scope;
+use storage::Fault;
 
 use super::listings;
 use super::lists::{self, ADMIN_PRODUCT_WORDS};
+use super::product_hashes::{self, PRODUCT_HASHES};
 use crate::lists::sales::{SALES, add_sales};
 use crate::lists::unpriced::{CURRENCY_SETS, add_currency_sets};
-use crate::record::Projected;
+use crate::record::{Projected, Tables};
 use crate::schema::{Cell, Kind, Rows, Table, json, table};
 use crate::words::fold;
 
 const CATALOG: Kind = Kind::Public(Scope::CatalogRead);
+
+/// The tables of a product that `stable_rows` fills. They do not depend on prices.
+const STABLE_TABLES: Tables = &[
+    &VARIANTS,
+    &PRODUCT_CATEGORIES,
+    &PRODUCT_TAGS,
+    &listings::CATALOG_CODES,
+    &listings::CATALOG_LANGUAGES,
+    &listings::CATALOG_TITLES,
+    &listings::CATALOG_ATTRIBUTES,
+    &listings::CATALOG_DESCRIPTIONS,
+    &listings::CATALOG_FIELDS,
+    &ADMIN_PRODUCT_WORDS,
+    &PRODUCT_HASHES,
+];
 
 impl Projected for Products {
     const TABLES: &'static [&'static Table] = &[
@@ -35,6 +52,7 @@ impl Projected for Products {
         &listings::CATALOG_DESCRIPTIONS,
         &listings::CATALOG_FIELDS,
         &ADMIN_PRODUCT_WORDS,
+        &PRODUCT_HASHES,
     ];
 
     fn owner(id: &ProductId) -> Vec<Value> {
@@ -43,10 +61,31 @@ impl Projected for Products {
 
     fn rows(&id: &ProductId, product: &Product, rows: &mut Rows) {
         add_product(rows, id, product);
-        lists::index_product(rows, product);
+        for (position, variant) in product.variants.iter().enumerate() {
+            variant.prices.iter().for_each(|price| add_price(rows, id, position, variant, *price));
+        }
+        add_currency_sets(rows, id, product);
+        add_sales(rows, id, product);
+        if product.status == Status::Published {
+            listings::add_card(rows, id, product);
+        }
+    }
+
+    fn stable_rows(
+        &id: &ProductId,
+        product: Product,
+        stored_hash: Option<i64>,
+        rows: &mut Rows,
+    ) -> Result<Tables, Fault> {
+        let product = product_hashes::without_prices(product);
+        let hash = product_hashes::hash(&product)?;
+        if stored_hash == Some(hash) {
+            return Ok(STABLE_TABLES);
+        }
+        product_hashes::add_hash(rows, id, hash);
+        lists::index_product(rows, &product);
         for (position, variant) in product.variants.iter().enumerate() {
             add_variant(rows, id, position, variant);
-            variant.prices.iter().for_each(|price| add_price(rows, id, position, variant, *price));
         }
         for category in product.categories().collect::<BTreeSet<_>>() {
             add_product_category(rows, id, category);
@@ -54,9 +93,10 @@ impl Projected for Products {
         for tag in product.tags.iter().map(|tag| fold(tag.trim())).collect::<BTreeSet<_>>() {
             add_product_tag(rows, id, tag);
         }
-        add_currency_sets(rows, id, product);
-        add_sales(rows, id, product);
-        listings::add_all(rows, id, product);
+        if product.status == Status::Published {
+            listings::add_words(rows, id, &product);
+        }
+        Ok(&[])
     }
 }
 

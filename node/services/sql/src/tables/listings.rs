@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rusqlite::types::Value;
-use shop::catalog::{Product, Slug, Status};
+use shop::catalog::{Product, Slug};
 use shop::ids::ProductId;
 
 use crate::schema::{Kind, Rows, table};
@@ -13,11 +13,7 @@ use crate::words::fold;
 /// The texts are split into words before they are stored, and scores need no lengths.
 const WORDS: Kind = Kind::FullText("tokenize = 'ascii', columnsize = 0");
 
-pub(super) fn add_all(rows: &mut Rows, id: ProductId, product: &Product) {
-    if product.status != Status::Published {
-        return;
-    }
-    add_card(rows, id, product);
+pub(super) fn add_words(rows: &mut Rows, id: ProductId, product: &Product) {
     let translations = || product.details.translations.values();
     let options: BTreeSet<_> = product.variants.iter().flat_map(|variant| &variant.options).collect();
     let codes = || {

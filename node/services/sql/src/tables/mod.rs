@@ -11,6 +11,7 @@ pub(crate) mod lists;
 mod orders;
 mod past_orders;
 mod payments;
+pub(crate) mod product_hashes;
 mod returns;
 mod sales;
 mod stock;
