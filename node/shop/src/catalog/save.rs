@@ -15,7 +15,7 @@ use crate::money::{MAX_AMOUNT_MINOR, Money};
 use crate::pricing::{check_areas, collections, history, tax};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
-use crate::version::STOREFRONT_SINCE;
+use crate::version::{LARGE_PRODUCTS_SINCE, STOREFRONT_SINCE};
 use std::collections::{BTreeMap, BTreeSet};
 use storage::{Read, ReadBytes};
 
@@ -317,7 +317,13 @@ fn write_skus(
     product: &Product,
     pointer: &str,
 ) -> Result<(), Halt> {
+    let comparable = before.filter(|before| {
+        ctx.active_version >= LARGE_PRODUCTS_SINCE && gives_same_records(id, before, product)
+    });
     for (at, variant) in product.variants.iter().enumerate() {
+        if comparable.is_some_and(|before| before.variants.get(at) == Some(variant)) {
+            continue;
+        }
         let record = product.sku_record(id, variant);
         match ctx.tx.get::<Skus>(&variant.sku)? {
             Some(old) if old.product != id => {
@@ -345,6 +351,11 @@ fn write_skus(
         }
     }
     Ok(())
+}
+
+/// Returns whether two revisions agree in all that a SKU's record copies from the product itself.
+fn gives_same_records(id: ProductId, before: &Product, after: &Product) -> bool {
+    after.variants.first().is_some_and(|any| before.sku_record(id, any) == after.sku_record(id, any))
 }
 
 /// Emits one event for each SKU and currency whose price changed, for variants that existed before.

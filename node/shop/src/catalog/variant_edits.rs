@@ -74,7 +74,7 @@ mod tests {
     use storage::{MemoryEngine, Read, Scope};
 
     use crate::catalog::fixtures::{create, with_variants};
-    use crate::catalog::{self, EditVariants, PriceEdit, Skus};
+    use crate::catalog::{self, EditVariants, PriceEdit, Skus, UpdateProduct};
     use crate::money::Currency;
     use crate::order::testing::{Desk, sku};
     use crate::testing::{Harness, STORE};
@@ -115,10 +115,11 @@ mod tests {
         desk.harness.active_version = 12;
         let mut content = with_variants(3);
         content.variants.remove(1);
-        create(&mut desk.harness, content);
+        let (id, _) = create(&mut desk.harness, content.clone());
         // A command that read this record would find the SKU in another product, and be rejected.
         let other = desk.harness.view().get::<Skus>(&sku("POT-1")).unwrap().unwrap();
         desk.write::<Skus>(&sku("TEA-2"), &other);
         desk.harness.ok(reprice(&[("TEA-0", 1)]));
+        desk.harness.ok(UpdateProduct { id, if_revision: 2, content });
     }
 }
