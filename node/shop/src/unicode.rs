@@ -47,6 +47,9 @@ const NEWER: &[RangeInclusive<char>] = &[
 ];
 
 fn is_newer(c: char) -> bool {
+    if c.is_ascii() {
+        return false;
+    }
     let later = NEWER.partition_point(|range| *range.end() < c);
     NEWER.get(later).is_some_and(|range| range.contains(&c))
 }
