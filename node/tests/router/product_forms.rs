@@ -299,3 +299,23 @@ async fn ended_prices_make_room_in_a_price_list_and_in_the_form() {
     assert_eq!(stored.len(), 100);
     assert!(stored.iter().any(|rule| rule["price"]["amount"] == 800));
 }
+
+#[tokio::test]
+async fn only_the_sale_that_was_clicked_or_chosen_is_ended() {
+    let harness = selling().await;
+    for list in ["autumn", "winter"] {
+        let sale = json!({"products": ["tea"], "sale": {"list": list, "percent_off": "20"}});
+        harness.admin("POST /admin/v1/product-changes", &[], &sale.to_string()).await.expect(200);
+    }
+    let id = get(&harness, "products/tea").await["id"].as_str().unwrap().to_owned();
+    assert!(open(&harness, "/console/discounts").await.contains(&format!("ids={id}&amp;end=winter")));
+    let path = format!("/console/products/change?sale=true&ids={id}");
+    assert_eq!(submit(&harness, &open(&harness, &path).await, "end", &[]).await.status, 422);
+
+    let clicked = format!("{path}&end=winter");
+    send(&harness, &open(&harness, &clicked).await, "end", &[]).await;
+    // An old link must not choose the sale that is left.
+    assert_eq!(submit(&harness, &open(&harness, &clicked).await, "end", &[]).await.status, 422);
+    let tea = get(&harness, "products/tea").await;
+    assert_eq!(each(&tea["variants"][0]["details"]["price_rules"], "/list"), json!(["autumn"]));
+}

@@ -101,6 +101,9 @@ pub async fn reverse(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Res
         if input.received.is_none() {
             return Err(Problem::at(Code::InvalidValue, "/received", detail!("fill in this field")));
         }
+        if form.text("payment").is_empty() {
+            return Err(Problem::at(Code::InvalidValue, "/payment", detail!("fill in this field")));
+        }
         receivables::reverse_payment(&form.call, form.parse("payment")?, input, form.fingerprint).await?;
         Ok("reversed")
     };

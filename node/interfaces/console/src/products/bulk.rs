@@ -98,6 +98,9 @@ pub async fn save(page: Page, form: Form) -> Response {
 
 fn body_of(form: &Form) -> Result<Value, Problem> {
     let mut body = form.json()?;
+    if form.text("_form") == "end" && body["end_sale"].is_null() {
+        return Err(wrong("end_sale", detail!("fill in this field")));
+    }
     put(&mut body, &["products"], json!(Vec::from_iter(form.all("id"))));
     if body.get("sale").is_some() {
         let name = Slug::derive(body["sale"]["list"].as_str().unwrap_or("sale"));
