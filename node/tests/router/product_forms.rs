@@ -319,3 +319,26 @@ async fn only_the_sale_that_was_clicked_or_chosen_is_ended() {
     let tea = get(&harness, "products/tea").await;
     assert_eq!(each(&tea["variants"][0]["details"]["price_rules"], "/list"), json!(["autumn"]));
 }
+
+#[tokio::test]
+async fn added_variants_and_duplicates_are_in_no_sale() {
+    let harness = selling().await;
+    let euros = |amount: i64| json!({"amount": amount, "currency": "EUR"});
+    let rules = json!([
+        {"list": "quantity", "price": euros(2_000), "min_quantity": 10},
+        {"list": "spring", "price": euros(1_225)},
+    ]);
+    let variant = json!({"sku": "S", "options": {"Size": "S"}, "prices": [euros(2_450)], "details": {"price_rules": rules}});
+    let id = create(&harness, json!({"title": "Mug", "variants": [variant]})).await;
+    let path = format!("/console/products/{id}");
+    send(&harness, &open(&harness, &path).await, "product", &[("options/@Size/more", "L")]).await;
+    send(&harness, &open(&harness, &path).await, "duplicate", &[("title", "Cup")]).await;
+    for (slug, at, lists) in [
+        ("mug", 0_usize, json!(["quantity", "spring"])),
+        ("mug", 1, json!(["quantity"])),
+        ("cup", 0, json!(["quantity"])),
+    ] {
+        let product = get(&harness, &format!("products/{slug}")).await;
+        assert_eq!(each(&product["variants"][at]["details"]["price_rules"], "/list"), lists, "{slug} {at}");
+    }
+}

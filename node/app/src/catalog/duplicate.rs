@@ -19,7 +19,7 @@ use super::products::product_not_found;
 const MAX_NUMBER: usize = 99;
 
 /// Returns the body that creates a draft copy of a product. It lacks what identifies the original: its slug, SKUs, barcodes
-/// and metadata, and its other titles unless the title stays.
+/// and metadata, and its other titles unless the title stays. It is in no sale.
 ///
 /// # Errors
 /// `not_found`, and `invalid_value` at the title.
@@ -32,6 +32,7 @@ pub fn copy_of(view: &View<'_>, id: ProductId, title: &str) -> Result<ProductInp
     for (variant, sku) in copy.variants.iter_mut().zip(skus) {
         renamed.insert(std::mem::replace(&mut variant.sku, sku.clone()), sku);
         variant.details.barcode = None;
+        variant.details.price_rules.retain(|rule| !rule.is_sale());
     }
     for skus in copy.details.image_variants.values_mut() {
         *skus = skus.iter().filter_map(|sku| renamed.get(sku).cloned()).collect();

@@ -41,6 +41,11 @@ impl PriceRule {
         self.group.is_none() && self.is_for_any_order()
     }
 
+    /// Returns whether it belongs to a sale, and is no lasting price for a group, a quantity or an area.
+    pub fn is_sale(&self) -> bool {
+        self.is_public() || self.until.is_some()
+    }
+
     fn is_for_any_order(&self) -> bool {
         self.min_quantity.unwrap_or(1) <= 1 && self.areas.is_empty()
     }

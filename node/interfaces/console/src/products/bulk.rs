@@ -52,7 +52,7 @@ async fn screen(page: Page, sale: Option<Sale>) -> Result<Screen, Problem> {
         .iter()
         .flat_map(|product| &product.variants)
         .flat_map(|variant| &variant.details.price_rules)
-        .filter(|rule| rule.is_public() || rule.until.is_some());
+        .filter(|rule| rule.is_sale());
     let sales = std::collections::BTreeSet::from_iter(rules.map(|rule| &rule.list));
     let shown = products
         .iter()

@@ -106,6 +106,10 @@ pub(super) fn read(
     input.details.image_texts.retain(|url, _| input.images.contains(url));
     if let Some(current) = current {
         keep_translations(&current.details, &mut input.details, renamed_options);
+        // An added variant is a copy. A sale's fixed amount would stay when the copy gets its own price.
+        for added in input.variants.iter_mut().filter(|variant| variant.previous_sku.is_none()) {
+            added.details.price_rules.retain(|rule| !rule.is_sale());
+        }
     }
     // The form names the variants of an image by the SKUs that it showed.
     let now = BTreeMap::from_iter(
