@@ -342,3 +342,42 @@ async fn added_variants_and_duplicates_are_in_no_sale() {
         assert_eq!(each(&product["variants"][at]["details"]["price_rules"], "/list"), lists, "{slug} {at}");
     }
 }
+
+/// Returns the ids of four drafts: one that `gifts` picks, one with its tag, one in its subcategory, and another.
+async fn gifts(harness: &Harness) -> Vec<String> {
+    let add = async |collection: Value| {
+        harness.admin("POST /admin/v1/categories", &[], &collection.to_string()).await.expect(201);
+    };
+    let draft = |title: &str| json!({"title": title, "variants": [{"sku": title}]});
+    let picked = create(harness, draft("Picked")).await;
+    let conditions = json!([{"tag": "gift"}]);
+    add(json!({"title": "Gifts", "details": {"products": [picked], "conditions": conditions}})).await;
+    add(json!({"title": "Toys", "details": {"parent": "gifts"}})).await;
+    add(json!({"title": "Shelf", "details": {"products": [picked]}})).await;
+    let mut tagged = draft("Tagged");
+    tagged["tags"] = json!(["Gift"]);
+    let mut below = draft("Below");
+    below["category"] = json!("toys");
+    let mut ids = vec![picked];
+    for product in [tagged, below, draft("Unrelated")] {
+        ids.push(create(harness, product).await);
+    }
+    ids
+}
+
+#[tokio::test]
+async fn the_filter_by_collection_finds_all_of_its_products() {
+    let harness = selling().await;
+    gifts(&harness).await;
+    for (path, expected) in [
+        ("products?category=gifts", vec!["Picked", "Tagged", "Below"]),
+        ("products?category=gifts&q=tagged&sort=title", vec!["Tagged"]),
+        ("products/grid?category=shelf", vec!["Picked"]),
+        ("exports/products?category=shelf", vec!["Picked"]),
+    ] {
+        let page = open(&harness, &format!("/console/{path}")).await;
+        let found = ["Picked", "Tagged", "Below"].into_iter().filter(|title| page.contains(*title));
+        assert_eq!(Vec::from_iter(found), expected, "{path}");
+        assert!(!page.contains("Unrelated"), "{path}");
+    }
+}

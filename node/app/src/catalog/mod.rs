@@ -7,6 +7,7 @@ pub mod duplicate;
 pub mod fields;
 pub mod images;
 pub mod lost_images;
+pub mod members;
 pub mod products;
 pub mod search;
 pub mod unused_images;

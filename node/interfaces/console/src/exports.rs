@@ -1,6 +1,7 @@
 //! Downloads a list as a CSV file. The query is that of the list in the API.
 
 use axum::response::Response;
+use shopnode_app::catalog::members::with_whole_collection;
 use shopnode_app::exports::{
     CsvExport, export_collections, export_customers, export_order_lines, export_orders, export_products,
     export_stock,
@@ -37,7 +38,8 @@ async fn customers(page: Page) -> Result<Response, Problem> {
 }
 
 async fn products(page: Page) -> Result<Response, Problem> {
-    export_products(&page.call, page.query(PAGING)?).await.map(csv)
+    let query = Box::pin(with_whole_collection(&page.call, page.query(PAGING)?)).await?;
+    export_products(&page.call, query).await.map(csv)
 }
 
 async fn collections(page: Page) -> Result<Response, Problem> {

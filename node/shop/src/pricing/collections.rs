@@ -15,7 +15,7 @@ use crate::inventory::queries::stock_of;
 use crate::money::Currency;
 use crate::replay;
 use crate::time::Timestamp;
-use crate::version::{ALL_COLLECTIONS_SINCE, SHARED_FOLDING_SINCE, WHOLE_COLLECTIONS_SINCE};
+use crate::version::{ALL_COLLECTIONS_SINCE, SHARED_FOLDING_SINCE, VERSIONS, WHOLE_COLLECTIONS_SINCE};
 
 /// The most categories that count below [`ALL_COLLECTIONS_SINCE`], apart from plain ones.
 const EARLIER_LIMIT: usize = 10_000;
@@ -51,6 +51,18 @@ pub(crate) fn changed(ctx: &mut Ctx<'_, '_>, details: &CategoryDetails) -> Resul
 }
 
 impl LazyCollections {
+    /// Returns whether a collection has a product, whatever its status, as the storefront would decide it.
+    pub fn includes(
+        &self,
+        read: &dyn ReadBytes,
+        collection: &Slug,
+        (id, product): (ProductId, &Product),
+        currency: Currency,
+        now: Timestamp,
+    ) -> Result<bool, Fault> {
+        self.has(collection, &Goods { read, id, product, currency, now, active_version: VERSIONS.most })
+    }
+
     pub(super) fn has(&self, top: &Slug, goods: &Goods<'_>) -> Result<bool, Fault> {
         // As in the storefront, a category replaces the built-in collection.
         if top.as_str() == "all" && !goods.read.contains::<Categories>(top)? {

@@ -54,6 +54,16 @@ pub struct ProductsQuery {
     /// Whether to return the number of matches as `count`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<bool>,
+    /// Only the products of a collection. The node sets it.
+    #[serde(skip)]
+    pub members: Option<CollectionMembers>,
+}
+
+/// The products that name one of the categories, and further ones.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CollectionMembers {
+    pub categories: Vec<Slug>,
+    pub products: Vec<ProductId>,
 }
 
 /// The sort order of products. A leading `-` means descending.

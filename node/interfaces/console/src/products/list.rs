@@ -11,6 +11,7 @@ use shop::user::Scope;
 use shop::{Code, Currency};
 use shopnode_api_types::catalog::{MAX_CHANGED_PRODUCTS, ProductView, ProductsQuery};
 use shopnode_api_types::{CountedPage, Limit};
+use shopnode_app::catalog::members::with_whole_collection;
 use shopnode_app::catalog::products::shown_to;
 use shopnode_app::lists::list_product_ids;
 use shopnode_app::views::{delete_view, list_views, save_view};
@@ -53,7 +54,7 @@ pub(super) async fn indexed_products(page: &Page, own: &[&str]) -> Result<Counte
     let CountedPage { data: ids, next_cursor, count, count_capped } = match page.parameter("ids") {
         Some(ids) => CountedPage { data: selected(ids)?, next_cursor: None, count: None, count_capped: None },
         None => {
-            let query: ProductsQuery = page.query(own)?;
+            let query = Box::pin(with_whole_collection(&page.call, page.query(own)?)).await?;
             let query = ProductsQuery { count: Some(true), limit: query.limit.or(Limit::new(50)), ..query };
             list_product_ids(&page.call, query).await?.value
         }

@@ -3,7 +3,7 @@
 use rusqlite::Connection;
 use shop::ids::ProductId;
 use shopnode_api_types::CountedPage;
-use shopnode_api_types::catalog::{ProductSort, ProductsQuery};
+use shopnode_api_types::catalog::{CollectionMembers, ProductSort, ProductsQuery};
 
 use super::parse;
 use super::plan::{JOINED, List, SCATTERED, Source, all_of, indexed};
@@ -74,6 +74,9 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
         let condition = format!("product_categories.category = {}", list.bind(category));
         filter_by_table(&mut list, "product_categories", &condition, true);
     }
+    if let Some(members) = &query.members {
+        filter_by_members(&mut list, members);
+    }
     if let Some(tag) = &query.tag {
         let condition = format!("tag = {}", list.bind(fold(tag.trim())));
         filter_by_table(&mut list, "admin_product_tags", &condition, true);
@@ -89,6 +92,18 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
     list.sorted = indexed("products", index, &all_of(period.iter().filter(|_| by_id)));
     list.filter_by_update(BY_UPDATE, query.updated_from, query.updated_before);
     Ok(list)
+}
+
+fn filter_by_members(list: &mut List, members: &CollectionMembers) {
+    let categories = list.bind(serde_json::json!(members.categories).to_string());
+    let products = list.bind(serde_json::json!(members.products).to_string());
+    // A picked product may have been deleted.
+    let rows = format!(
+        "(SELECT product_id AS id FROM product_categories WHERE category IN (SELECT value FROM json_each({categories}))
+          UNION SELECT id FROM products WHERE id IN (SELECT value FROM json_each({products})))"
+    );
+    let test = format!("+id IN {rows}");
+    list.filter(test, Some(Source { rows, join: JOIN_BY_ID.to_owned(), cost: SCATTERED, is_sorted: false }));
 }
 
 /// Adds the filter for the products that have a row with this condition in another table, or that have none. An index of that
