@@ -381,3 +381,14 @@ async fn the_filter_by_collection_finds_all_of_its_products() {
         assert!(!page.contains("Unrelated"), "{path}");
     }
 }
+
+#[tokio::test]
+async fn a_picked_product_leaves_its_collection_and_one_that_stays_is_named() {
+    let harness = selling().await;
+    let ids = gifts(&harness).await;
+    let page = open(&harness, &format!("/console/products/change?ids={},{}", ids[0], ids[1])).await;
+    let result = submit(&harness, &page, "change", &[("remove_category", "gifts")]).await.text;
+    assert!(result.contains("1 changed, 1 not changed") && result.contains("Tagged: "), "{result}");
+    let listed = open(&harness, "/console/products?category=gifts").await;
+    assert!(!listed.contains(&ids[0]) && listed.contains(&ids[1]), "{listed}");
+}

@@ -1,7 +1,9 @@
 //! Changes many products or variants with one request.
 
 use shop::Code;
-use shop::catalog::{self, EditVariants, SaveProduct, UpdateProduct, category, product};
+use shop::catalog::{
+    self, EditVariants, SaveProduct, Slug, UpdateCategory, UpdateProduct, category, product,
+};
 use shop::ids::ProductId;
 use shopnode_api_types::catalog::{MAX_CHANGED_VALUES, ProductChanged, ProductChanges, VariantChanges};
 use shopnode_api_types::{Checks, Reference, item};
@@ -15,8 +17,16 @@ use crate::stock::{authorize_stock, below, named_location};
 #[derive(Debug, Default)]
 pub struct Changed {
     pub products: Vec<ProductChanged>,
-    /// The log indexes of the first and the last change. The audit trail has all changes under the first.
+    /// The log indexes of the first and the last change. The audit trail has the changes of products under the first.
     pub indexes: Option<(u64, u64)>,
+    /// Whether a category has changed besides products, which makes a second entry in the trail.
+    pub has_second_entry: bool,
+}
+
+impl Changed {
+    fn add_index(&mut self, index: u64) {
+        self.indexes = Some((self.indexes.map_or(index, |(first, _)| first), index));
+    }
 }
 
 /// Makes the same changes to each product. One that is refused does not stop the others. The request is safe to repeat.
@@ -31,14 +41,17 @@ pub async fn change_products(call: &Call, changes: &ProductChanges) -> Result<Ch
         return Err(Problem::at(Code::InvalidValue, "/add_category", format!("there is no category {slug}")));
     }
     let mut changed = Changed::default();
+    let mut accepted = Vec::new();
     for named in &changes.products {
         let mut result =
             ProductChanged { product: named.to_string(), title: None, is_changed: false, error: None };
         match change_one(call, named.clone(), changes, &mut result.title).await {
-            Ok(None) => {}
-            Ok(Some(index)) => {
-                result.is_changed = true;
-                changed.indexes = Some((changed.indexes.map_or(index, |(first, _)| first), index));
+            Ok((id, index)) => {
+                accepted.push((changed.products.len(), id));
+                if let Some(index) = index {
+                    result.is_changed = true;
+                    changed.add_index(index);
+                }
             }
             Err(problem) if problem.status().is_server_error() => return Err(problem),
             Err(problem) => {
@@ -48,28 +61,64 @@ pub async fn change_products(call: &Call, changes: &ProductChanges) -> Result<Ch
         }
         changed.products.push(result);
     }
+    if let Some(slug) = &changes.remove_category {
+        Box::pin(remove_picks(call, slug, &accepted, &mut changed)).await?;
+    }
     Ok(changed)
 }
 
+/// Takes products off a category's own list. `products` has the position of each one's result, and its id.
+async fn remove_picks(
+    call: &Call,
+    slug: &Slug,
+    products: &[(usize, ProductId)],
+    changed: &mut Changed,
+) -> Result<(), Problem> {
+    let Some(current) = call.read_records(|view| Ok(category(view, slug)?)).await?.value else {
+        return Ok(());
+    };
+    let mut details = current.details;
+    let picked = Vec::from_iter(products.iter().filter(|(_, id)| details.products.contains(id)));
+    if picked.is_empty() {
+        return Ok(());
+    }
+    details.products.retain(|id| picked.iter().all(|(_, removed)| removed != id));
+    let command = UpdateCategory {
+        slug: slug.clone(),
+        if_revision: Some(current.revision),
+        title: current.title,
+        details: Some(details),
+    };
+    let index = call.execute_further(command).await?.index;
+    call.read_after(index, |_| Ok(())).await?;
+    for (at, _) in picked {
+        changed.products[*at].is_changed = true;
+    }
+    changed.has_second_entry = changed.indexes.is_some();
+    changed.add_index(index);
+    Ok(())
+}
+
+/// Returns the product's id, and the log index of its change.
 async fn change_one(
     call: &Call,
     named: Reference<ProductId>,
     changes: &ProductChanges,
     title: &mut Option<String>,
-) -> Result<Option<u64>, Problem> {
+) -> Result<(ProductId, Option<u64>), Problem> {
     let id = resolve(call, named, Place::Path).await?;
     let current = call.read(move |view| product(view, id)?.ok_or_else(product_not_found)).await?.value;
     *title = Some(current.title.clone());
     let content = changes.apply(current.content(), call.app.health.shop_time())?;
     if current.has(&content) {
-        return Ok(None);
+        return Ok((id, None));
     }
     let command = SaveProduct::from(UpdateProduct { id, if_revision: current.revision, content })
         .into_command(Some(&current), call.app.health.active_version());
     let index = call.execute_further(command).await?.index;
     // The next read on this node must see the change.
     call.read_after(index, |_| Ok(())).await?;
-    Ok(Some(index))
+    Ok((id, Some(index)))
 }
 
 /// Changes prices and counts of stock: all of them, or none.

@@ -1,6 +1,6 @@
 //! Finds the products of a collection, whatever their status. The storefront's search has only the published ones.
 
-use shop::catalog::{Outline, Products, Slug, category};
+use shop::catalog::{Outline, Products, Slug, category, product};
 use shop::ids::ProductId;
 use shop::pricing::LazyCollections;
 use shop::settings::settings;
@@ -44,8 +44,30 @@ async fn search_members(call: &Call, slug: Slug) -> Result<Vec<ProductId>, Probl
     let currency = call.read_records(|view| Ok(settings(view)?.currency)).await?.value;
     let now = call.app.health.shop_time();
     let collections = LazyCollections::default();
-    search_table::<Products, _>(call, move |view, id, product| {
-        Ok(collections.includes(view, &slug, (id, &product), currency, now)?.then_some(id))
+    search_table::<Products, _>(call, move |view, id, found| {
+        Ok(collections.includes(view, &slug, (id, &found), currency, now)?.then_some(id))
     })
     .await
+}
+
+/// Returns those of the products that a collection has.
+///
+/// # Errors
+/// As [`Call::read`].
+pub async fn members_among(call: &Call, slug: Slug, ids: Vec<ProductId>) -> Result<Vec<ProductId>, Problem> {
+    let now = call.app.health.shop_time();
+    let read = call.read(move |view| {
+        let currency = settings(view)?.currency;
+        let collections = LazyCollections::default();
+        let mut members = Vec::new();
+        for id in ids {
+            if let Some(found) = product(view, id)?
+                && collections.includes(view, &slug, (id, &found), currency, now)?
+            {
+                members.push(id);
+            }
+        }
+        Ok(members)
+    });
+    Ok(read.await?.value)
 }

@@ -33,6 +33,7 @@ pub struct ProductChanges {
     pub remove_tags: Vec<String>,
     /// An existing category. It becomes the main one of products that have none.
     pub add_category: Option<Slug>,
+    /// Also takes the products off its picked ones. Those that its conditions or subcategories have stay in the collection.
     pub remove_category: Option<Slug>,
     pub sale: Option<Sale>,
     /// The price list whose rules are removed.

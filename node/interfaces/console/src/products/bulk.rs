@@ -4,9 +4,11 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shop::detail;
+use shop::ids::ProductId;
 use shopnode_api_types::catalog::{ProductChanges, ProductView, Sale};
 use shopnode_api_types::from_value;
 use shopnode_app::catalog::changes::{Changed, change_products};
+use shopnode_app::catalog::members::members_among;
 use shopnode_gateway::Problem;
 use shopnode_pages::see_other;
 use shopnode_theme::format::encoded;
@@ -113,7 +115,26 @@ fn body_of(form: &Form) -> Result<Value, Problem> {
 
 async fn change(form: &Form, body: Value) -> Result<Changed, Problem> {
     let changes: ProductChanges = from_value(body)?;
-    Box::pin(change_products(&form.call, &changes)).await
+    let mut changed = Box::pin(change_products(&form.call, &changes)).await?;
+    if let Some(slug) = changes.remove_category {
+        Box::pin(mark_remaining(form, slug, &mut changed)).await?;
+    }
+    Ok(changed)
+}
+
+/// Gives an error to each product that a collection still has after its removal.
+async fn mark_remaining(form: &Form, slug: Slug, changed: &mut Changed) -> Result<(), Problem> {
+    let ids = Vec::from_iter(form.all("id").filter_map(|id| id.parse::<ProductId>().ok()));
+    for id in members_among(&form.call, slug, ids).await? {
+        let named = id.to_string();
+        for result in changed.products.iter_mut().filter(|it| it.product == named && it.error.is_none()) {
+            let detail = detail!(
+                "a condition or a subcollection keeps it in the collection: change that or the product"
+            );
+            result.error = Some(detail.into());
+        }
+    }
+    Ok(())
 }
 
 /// Goes to `next` if no product was refused. Otherwise the screen lists those that were.
@@ -123,7 +144,7 @@ async fn respond(
     next: &str,
     screen: impl Future<Output = Result<Screen, Problem>> + Send,
 ) -> Response {
-    let Changed { products, indexes } = match changed {
+    let Changed { products, indexes, has_second_entry } = match changed {
         Ok(changed) => changed,
         Err(problem) => return form.submit(async { Err(problem) }, screen).await,
     };
@@ -132,7 +153,11 @@ async fn respond(
         products.iter().filter_map(|product| Some(with_keyed(product, "error", product.error.as_ref()?))),
     );
     if refused.is_empty() {
-        let undo = indexes.map(|(first, _)| undo_parameter(first, count)).unwrap_or_default();
+        // An undo takes back one entry.
+        let undo = indexes
+            .filter(|_| !has_second_entry)
+            .map(|(first, _)| undo_parameter(first, count))
+            .unwrap_or_default();
         return see_other(&format!("{}&count={count}{undo}", done(next, "changed")));
     }
     let result = json!({"result": {"count": count, "refused": refused}});
