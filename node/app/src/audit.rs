@@ -1,11 +1,11 @@
 //! Reads the audit trail, and undoes its entries.
 
 use serde::Serialize;
-use shop::audit::{Entry, UndoChange, queries};
+use shop::audit::{Change, Entry, UndoChange, kept, queries};
 use shop::ids::{ApiKeyId, ClientId, OrderId, ProductId, StaffId};
 use shop::staff::member;
 use shop::user::{Scope, Scopes};
-use shop::{Actor, Code};
+use shop::{Actor, Code, tables};
 use shopnode_api_types::Page;
 use shopnode_api_types::audit::{AuditEntryView, AuditQuery};
 use shopnode_api_types::change::{RecordChange, undo_entry};
@@ -14,6 +14,10 @@ use storage::{Fault, View};
 
 use crate::names::{Nameable, ambiguous};
 use crate::pricing::tax_table;
+
+/// The tables whose records are changed many at a time. In other entries, the first record is the cause of the rest.
+const BULK_TABLES: [u8; 5] =
+    [tables::PRODUCTS, tables::STOCK, tables::CATEGORIES, tables::PAGES, tables::REDIRECTS];
 
 /// An entry with its changes as merchants read them.
 #[derive(Debug, Serialize)]
@@ -37,16 +41,19 @@ pub async fn list_entries(
     call: &Call,
     query: AuditQuery,
 ) -> Result<ReadResult<Page<AuditEntryView>>, Problem> {
-    list(call, query, |view, index, entry| AuditEntryView::of(view, index, entry)).await
+    list(call, query, |view, index, entry, _| AuditEntryView::of(view, index, entry)).await
 }
 
-/// As [`list_entries`], with the changes of each.
+/// As [`list_entries`], with the changes of each. In the history of one object, its own change comes first.
 ///
 /// # Errors
 /// As [`list_entries`].
 pub async fn list_history(call: &Call, query: AuditQuery) -> Result<Page<HistoryEntry>, Problem> {
     let scopes = call.principal.scopes();
-    Ok(list(call, query, move |view, index, entry| history_entry(view, index, entry, scopes)).await?.value)
+    let found = list(call, query, move |view, index, entry, object| {
+        history_entry(view, index, entry, object, scopes)
+    });
+    Ok(found.await?.value)
 }
 
 /// Returns one entry with its changes.
@@ -57,14 +64,27 @@ pub async fn find_history(call: &Call, index: u64) -> Result<HistoryEntry, Probl
     let scopes = call.principal.scopes();
     let found = call.read(move |view| {
         let (entry, _) = queries::entry(view, index)?.ok_or_else(|| entry_not_found(index))?;
-        Ok(history_entry(view, index, &entry, scopes)?)
+        Ok(history_entry(view, index, &entry, None, scopes)?)
     });
     Ok(found.await?.value)
 }
 
-fn history_entry(view: &View<'_>, index: u64, entry: &Entry, scopes: Scopes) -> Result<HistoryEntry, Fault> {
-    let changes = queries::entry(view, index)?.map(|(_, changes)| changes).unwrap_or_default();
+fn history_entry(
+    view: &View<'_>,
+    index: u64,
+    entry: &Entry,
+    object: Option<&str>,
+    scopes: Scopes,
+) -> Result<HistoryEntry, Fault> {
+    let mut changes = queries::entry(view, index)?.map(|(_, changes)| changes).unwrap_or_default();
     let undo = undo_entry(view, entry, &changes)?;
+    if let Some(object) = object
+        && changes.first().is_some_and(|first| BULK_TABLES.contains(&first.table))
+        && let Some(own) = change_of(view, index, object)?
+    {
+        changes.retain(|other| *other != own);
+        changes.insert(0, own);
+    }
     let mut shown = AuditEntryView::of(view, index, entry)?;
     // A member needs no name.
     if let (None, Actor::Staff(id)) = (&shown.actor_name, entry.actor)
@@ -82,17 +102,32 @@ fn history_entry(view: &View<'_>, index: u64, entry: &Entry, scopes: Scopes) -> 
     })
 }
 
+fn change_of(view: &View<'_>, index: u64, object: &str) -> Result<Option<Change>, Fault> {
+    for change in queries::kept_changes(view, index) {
+        let change = change?;
+        if kept::object(change.table, &change.key)? == object {
+            return Ok(Some(change));
+        }
+    }
+    Ok(None)
+}
+
+/// `shown` also gets the object that the query asks for.
 async fn list<T: Send + 'static>(
     call: &Call,
     query: AuditQuery,
-    shown: impl Fn(&View<'_>, u64, &Entry) -> Result<T, Fault> + Send + 'static,
+    shown: impl Fn(&View<'_>, u64, &Entry, Option<&str>) -> Result<T, Fault> + Send + 'static,
 ) -> Result<ReadResult<Page<T>>, Problem> {
     let (mut filter, before, limit) = query.read()?;
     let seen = call.read(move |view| {
         filter.actor = filter.actor.map(|actor| actor_id(view, actor)).transpose()?;
         filter.object = filter.object.map(|object| object_id(view, object)).transpose()?;
+        let object = filter.object.clone();
         let found = queries::list(view, filter, before, limit)?;
-        Ok(Page::of(found.try_map(|(index, entry)| shown(view, index, &entry))?, |entry| entry))
+        Ok(Page::of(
+            found.try_map(|(index, entry)| shown(view, index, &entry, object.as_deref()))?,
+            |entry| entry,
+        ))
     });
     seen.await
 }

@@ -222,6 +222,8 @@ pub const IMPORT_REVISIONS_SINCE: u32 = 12;
 pub const COMPANY_GRANTS_SINCE: u32 = 12;
 /// The audit trail keeps every deletion and every change of a redirect, and notes how far it was trimmed.
 pub const KEPT_DELETIONS_SINCE: u32 = 12;
+/// The audit trail keeps each product of a staff member's bulk edit, and finds the edit by it.
+pub const KEPT_BULK_EDITS_SINCE: u32 = 12;
 /// The files of a pre-order are recorded on its day.
 pub const RELEASED_FILES_SINCE: u32 = 12;
 /// A change of prices saves only the variants that it names. A change of a whole product fits into one command: it may write

@@ -6,6 +6,7 @@ use shopnode_theme::format::encoded;
 
 use crate::Harness;
 use crate::commerce::selling;
+use crate::console_forms::{owner, shop};
 
 pub async fn open(harness: &Harness, path: &str) -> String {
     let page = harness.admin(&format!("GET {path}"), &[], "").await;
@@ -391,4 +392,22 @@ async fn a_picked_product_leaves_its_collection_and_one_that_stays_is_named() {
     assert!(result.contains("1 changed, 1 not changed") && result.contains("Tagged: "), "{result}");
     let listed = open(&harness, "/console/products?category=gifts").await;
     assert!(!listed.contains(&ids[0]) && listed.contains(&ids[1]), "{listed}");
+}
+
+#[tokio::test]
+async fn a_products_history_has_its_own_part_of_a_bulk_change() {
+    let harness = shop(false);
+    let mut ids = Vec::new();
+    for letter in 'A'..='L' {
+        let product = json!({"title": format!("Item {letter}"), "variants": [{"sku": letter}]});
+        ids.push(create(&harness, product).await);
+    }
+    let (mut browser, _) = owner(&harness, "ada@example.com").await;
+    let mut form = vec![("_form", "products"), ("_key", "bulk"), ("_action", "archived")];
+    form.extend(ids.iter().map(|id| ("id", id.as_str())));
+    assert_eq!(browser.send("/console/products", &form).await.status, 303);
+    for id in [&ids[1], &ids[11]] {
+        let page = browser.page(&format!("/console/history?object={id}")).await;
+        assert!(page.contains("and 11 more") && !page.contains("Item A"), "{page}");
+    }
 }

@@ -3,7 +3,8 @@
 //! Apply writes an entry in the transaction of the command itself, so no change is without one. The commands of one
 //! request that have the same name, such as the steps of an import, share an entry. It keeps the first records that they
 //! changed, as they were before and after, and counts the others. Of those it also keeps the ones that leave no record with a
-//! time: deletions and redirects. Imports need them, so that they bring nothing back.
+//! time: deletions and redirects. Imports need them, so that they bring nothing back. And it keeps the products that staff have
+//! changed, for the history of each.
 //!
 //! Some changes are not commands, such as a leadership transfer. The node that performs one records it in the
 //! trail with [`TellOperation`].

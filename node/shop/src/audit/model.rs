@@ -26,8 +26,8 @@ table!(
     Changes: (u64, u8) => Change,
     audit: None, secrets: None, files: None, personal: None;
 
-    /// The deletions of products, categories and pages and the changes of redirects that [`Changes`] has no room for, by the
-    /// entry and their number among its records.
+    /// The deletions of products, categories and pages, the changes of redirects, and staff's changes of products that
+    /// [`Changes`] has no room for, by the entry and their number among its records.
     FurtherChanges: (u64, u32) => Change,
     audit: None, secrets: None, files: None, personal: None;
 

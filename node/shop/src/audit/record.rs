@@ -6,15 +6,19 @@ use storage::{Fault, Read, Span, Txn};
 
 use super::kept;
 use crate::actor::Actor;
-use crate::audit::{self, Changes, Entry, FurtherChanges, MAX_CHANGES, Subject, Trail, TrailBySubject};
+use crate::audit::{
+    self, Change, Changes, Entry, FurtherChanges, MAX_CHANGES, Subject, Trail, TrailBySubject,
+};
 use crate::command::{Command, Envelope};
 use crate::tables::{self, Present};
 use crate::time::Timestamp;
-use crate::version::KEPT_DELETIONS_SINCE;
+use crate::version::{KEPT_BULK_EDITS_SINCE, KEPT_DELETIONS_SINCE};
 use crate::{import, payment};
 
 /// How many of the latest entries are compared with a command: other requests come in between the steps of an import.
 const COMPARED: usize = 10;
+/// How many records of a bulk edit are searched for products to keep: 1,000 prices and as many counts of stock.
+const MAX_BULK_RECORDS: u32 = 2_000;
 /// What every command writes, also one that changes nothing else.
 const WRITTEN_ALWAYS: [u8; 3] = [tables::EVENTS, tables::REPLIES, tables::REPLIES_BY_EPOCH];
 
@@ -67,9 +71,13 @@ pub(crate) fn record(
     let mut further = Vec::new();
     // An import keeps its own changes.
     let is_step = matches!(envelope.command, Command::Import(import::Command::Step(_)));
+    // A program may rewrite the whole catalogue every night, and the trail is kept for years.
+    let keeps_products = active_version >= KEPT_BULK_EDITS_SINCE && matches!(envelope.actor, Actor::Staff(_));
     if active_version >= KEPT_DELETIONS_SINCE && !is_step {
         for (number, (_, keep, change)) in (entry.records..u32::MAX).zip(&found).skip(changes.len()) {
-            if leaves_no_time(change) {
+            let is_kept_product =
+                keeps_products && change.prefix == tables::PRODUCTS && number < MAX_BULK_RECORDS;
+            if is_kept_product || leaves_no_time(change) {
                 further.push((number, keep(change)?));
             }
         }
@@ -86,6 +94,9 @@ pub(crate) fn record(
     }
     for (number, change) in further {
         tx.insert::<FurtherChanges>(&(first, number), &change)?;
+        if let Some(key) = further_subject(first, &change)? {
+            tx.put::<TrailBySubject>(&key, &Present)?;
+        }
     }
     for object in objects {
         if !entry.objects.contains(&object) {
@@ -97,6 +108,15 @@ pub(crate) fn record(
         list(tx, Subject::Actor(entry.actor.to_string()), first)?;
     }
     tx.put::<Trail>(&first, &entry)
+}
+
+/// Returns the key in [`TrailBySubject`] of a change in [`FurtherChanges`]. Only products have one.
+pub(super) fn further_subject(index: u64, change: &Change) -> Result<Option<(u8, String, u64)>, Fault> {
+    if change.table != tables::PRODUCTS {
+        return Ok(None);
+    }
+    let (kind, name) = Subject::Object(kept::object(change.table, &change.key)?).key();
+    Ok(Some((kind, name, index)))
 }
 
 /// Returns whether an import could undo the change, and no record would show that it is newer than the file.

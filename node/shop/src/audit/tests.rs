@@ -170,6 +170,25 @@ fn from_version_12_an_entry_keeps_every_deletion() {
 }
 
 #[test]
+fn from_version_12_a_members_bulk_edit_is_found_by_each_product_until_it_is_trimmed() {
+    let member = Actor::Staff(StaffId([3; 16]));
+    for (actor, active_version, products) in [(member, 11, 10), (KEY, 12, 10), (member, 12, 12)] {
+        let mut harness = harness();
+        harness.actor = actor;
+        harness.active_version = active_version;
+        harness.lease("retention");
+        let product = |number| tea(&format!("tea-{number}"), &format!("TEA-{number}"));
+        harness.ok(UpsertProducts { products: (0..12).map(product).collect() });
+        // One row is the actor's.
+        let subjects = |harness: &Harness| harness.view().scan::<TrailBySubject>(Span::all()).count();
+        assert_eq!(subjects(&harness), products + 1, "{actor:?} at {active_version}");
+        harness.pass_millis(u64::from(DEFAULT_DAYS + 1) * DAY_MILLIS);
+        harness.ok(TrimTrail { fence: Fence { queue: "retention".into(), epoch: 1 } });
+        assert_eq!(subjects(&harness), 0);
+    }
+}
+
+#[test]
 fn a_large_entry_is_deleted_in_parts() {
     let mut harness = harness();
     harness.active_version = 12;

@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span, Txn};
 
+use crate::audit::record::further_subject;
 use crate::audit::{
     ADDRESS_MILLIS, Changes, Entry, FurtherChanges, Retention, RetentionTable, Subject, Trail,
     TrailBySubject, queries,
@@ -74,9 +75,16 @@ fn older(tx: &Txn<'_>, span: Span<Trail>, time: Timestamp, most: usize) -> Resul
 /// Deletes up to `most` of an entry's further changes, and returns their number.
 fn delete_further(tx: &mut Txn<'_>, index: u64, most: usize) -> Result<usize, Fault> {
     let rows = tx.scan(Span::<FurtherChanges>::prefix(&index)).take(most);
-    let keys = rows.map(|row| row.map(|(key, _)| key)).collect::<Result<Vec<_>, _>>()?;
-    for key in &keys {
+    let mut keys = Vec::new();
+    for row in rows {
+        let (key, change) = row?;
+        keys.push((key, further_subject(index, &change)?));
+    }
+    for (key, subject) in &keys {
         tx.delete::<FurtherChanges>(key)?;
+        if let Some(subject) = subject {
+            tx.delete::<TrailBySubject>(subject)?;
+        }
     }
     Ok(keys.len())
 }
