@@ -411,3 +411,23 @@ async fn a_products_history_has_its_own_part_of_a_bulk_change() {
         assert!(page.contains("and 11 more") && !page.contains("Item A"), "{page}");
     }
 }
+
+#[tokio::test]
+async fn a_renamed_option_value_keeps_its_translation() {
+    let harness = selling().await;
+    let variant = |sku: &str, colour: &str, size: &str| json!({"sku": sku, "options": {"Colour": colour, "Size": size}});
+    let variants = [variant("A", "Gren", "S"), variant("B", "Red", "S"), variant("C", "Red", "L")];
+    let details = json!({"translations": {"de": {"texts": {"Gren": "Grün", "Red": "Rot"}}}});
+    let id = create(&harness, json!({"title": "Mug", "variants": variants, "details": details})).await;
+    let mug = get(&harness, "products/mug").await;
+    let field =
+        |at: usize| format!("variants/@{}/options/=Colour", mug["variants"][at]["id"].as_str().unwrap());
+    let page = open(&harness, &format!("/console/products/{id}")).await;
+    send(&harness, &page, "product", &[(field(0).as_str(), "Green"), (field(1).as_str(), "Blue")]).await;
+    let saved = get(&harness, "products/mug").await;
+    let texts = &saved["details"]["translations"]["de"]["texts"];
+    assert_eq!(
+        [&texts["Green"], &texts["Red"], &texts["Blue"]],
+        [&json!("Grün"), &json!("Rot"), &Value::Null]
+    );
+}

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use shop::catalog::{ProductDetails, Sku, Slug};
 use shop::detail;
 use shop::ids::LocationId;
-use shopnode_api_types::catalog::{ProductInput, ProductView, generated_sku, readable_slug};
+use shopnode_api_types::catalog::{ProductInput, ProductView, VariantInput, generated_sku, readable_slug};
 use shopnode_api_types::from_value;
 use shopnode_gateway::Problem;
 
@@ -105,7 +105,9 @@ pub(super) fn read(
     let mut input: ProductInput = from_value(body)?;
     input.details.image_texts.retain(|url, _| input.images.contains(url));
     if let Some(current) = current {
-        keep_translations(&current.details, &mut input.details, renamed_options);
+        let mut edits = renamed_values(current, &input.variants, &renamed_options);
+        edits.extend(renamed_options);
+        keep_translations(&current.details, &mut input.details, edits);
         // An added variant is a copy. A sale's fixed amount would stay when the copy gets its own price.
         for added in input.variants.iter_mut().filter(|variant| variant.previous_sku.is_none()) {
             added.details.price_rules.retain(|rule| !rule.is_sale());
@@ -134,13 +136,32 @@ pub(super) fn read(
     Ok(input)
 }
 
+/// Returns the old and the new text of each renamed option value. `options` has the old and the new name of each option.
+fn renamed_values<'a>(
+    before: &'a ProductView,
+    variants: &'a [VariantInput],
+    options: &[(&str, &str)],
+) -> Vec<(&'a str, &'a str)> {
+    let stored = BTreeMap::from_iter(before.variants.iter().map(|variant| (&variant.sku, &variant.options)));
+    let mut renamed = BTreeSet::new();
+    for (old_name, name) in options {
+        let in_use = BTreeSet::from_iter(variants.iter().filter_map(|variant| variant.options.get(*name)));
+        for variant in variants {
+            let old = variant.previous_sku.as_ref().and_then(|sku| stored.get(sku).copied()?.get(*old_name));
+            // While another variant has the old value, the new one means something else.
+            if let Some(old) = old.filter(|old| !in_use.contains(old))
+                && let Some(new) = variant.options.get(*name)
+            {
+                renamed.insert((old.as_str(), new.as_str()));
+            }
+        }
+    }
+    Vec::from_iter(renamed)
+}
+
 /// Translations are keyed by the text that the form showed. This copies them to the edited text.
-fn keep_translations(
-    before: &ProductDetails,
-    after: &mut ProductDetails,
-    renamed_options: Vec<(&str, &str)>,
-) {
-    let mut edits = renamed_options;
+fn keep_translations(before: &ProductDetails, after: &mut ProductDetails, renamed: Vec<(&str, &str)>) {
+    let mut edits = renamed;
     for (url, new) in &after.image_texts {
         edits.extend(before.image_texts.get(url).map(|old| (old.as_str(), new.as_str())));
     }
