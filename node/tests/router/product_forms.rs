@@ -431,3 +431,21 @@ async fn a_renamed_option_value_keeps_its_translation() {
         [&json!("Grün"), &json!("Rot"), &Value::Null]
     );
 }
+
+#[tokio::test]
+async fn a_change_that_makes_products_free_is_confirmed_first() {
+    let harness = selling().await;
+    let id = get(&harness, "products/tea").await["id"].as_str().unwrap().to_owned();
+    for (path, form, typed) in [
+        ("change?sale=true&", "sale", ("sale/percent_off", "100")),
+        ("change?sale=true&", "sale", ("sale/price", "0")),
+        ("grid?", "percent", ("percent", "-100")),
+    ] {
+        let page = open(&harness, &format!("/console/products/{path}ids={id}")).await;
+        let asked = submit(&harness, &page, form, &[typed]).await;
+        assert_eq!(asked.status, 422, "{typed:?}");
+        assert!(asked.text.contains("name=\"_free\""), "{}", asked.text);
+        send(&harness, &asked.text, form, &[("_free", "on")]).await;
+    }
+    assert_eq!(get(&harness, "products/tea").await["variants"][0]["prices"][0]["amount"], 0);
+}

@@ -140,6 +140,10 @@ impl ProductChanges {
 }
 
 impl Sale {
+    pub fn makes_free(&self) -> bool {
+        self.percent_off == Some(Percent::ALL) || self.price.is_some_and(|price| price.amount == 0)
+    }
+
     /// Returns the price during the sale, if it is below the regular one.
     pub fn price_of(&self, regular: Money) -> Option<Money> {
         let reduced = self.percent_off.map(|size| {
@@ -256,6 +260,10 @@ pub struct PercentChange {
 }
 
 impl PercentChange {
+    pub fn makes_free(self) -> bool {
+        self.is_decrease && self.size == Percent::ALL
+    }
+
     /// Returns the changed amount, rounded as [`PriceChange::ending`] says.
     pub fn of(self, price: Money, ending: Option<u8>) -> i64 {
         let amount = price.amount;

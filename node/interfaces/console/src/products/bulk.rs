@@ -13,7 +13,7 @@ use shopnode_gateway::Problem;
 use shopnode_pages::see_other;
 use shopnode_theme::format::encoded;
 
-use super::{choices, images, list, put, wrong};
+use super::{choices, confirm_free, images, list, put, wrong};
 use crate::history::undo_parameter;
 use crate::kit::{Form, Page, Screen, done, with_keyed};
 
@@ -83,7 +83,7 @@ fn preview(products: &[ProductView], sale: &Sale) -> Value {
             }
         }
     }
-    json!({"rows": rows, "left_out": left_out})
+    json!({"rows": rows, "left_out": left_out, "makes_free": sale.makes_free()})
 }
 
 pub async fn save(page: Page, form: Form) -> Response {
@@ -115,6 +115,9 @@ fn body_of(form: &Form) -> Result<Value, Problem> {
 
 async fn change(form: &Form, body: Value) -> Result<Changed, Problem> {
     let changes: ProductChanges = from_value(body)?;
+    if let Some(sale) = changes.sale.as_ref().filter(|sale| sale.makes_free()) {
+        confirm_free(form, if sale.price.is_some() { "sale/price" } else { "sale/percent_off" })?;
+    }
     let mut changed = Box::pin(change_products(&form.call, &changes)).await?;
     if let Some(slug) = changes.remove_category {
         Box::pin(mark_remaining(form, slug, &mut changed)).await?;

@@ -12,7 +12,7 @@ use shopnode_app::stock::{item_of, repoint};
 use shopnode_gateway::Problem;
 use storage::Read;
 
-use super::{choices, list, wrong};
+use super::{choices, confirm_free, list, wrong};
 use crate::history::undo_parameter;
 use crate::kit::{Form, Page, Screen, done};
 use crate::stock::open_locations;
@@ -135,7 +135,10 @@ fn percent_change(form: &Form) -> Result<(PercentChange, Option<u8>), Problem> {
 
 /// Returns a change of each price that the page showed, which `price` lists as `AMOUNT SKU`.
 fn by_percent(form: &Form) -> Result<Vec<Cell>, Problem> {
-    let (_, ending) = percent_change(form)?;
+    let (percent, ending) = percent_change(form)?;
+    if percent.makes_free() {
+        confirm_free(form, "percent")?;
+    }
     let change = |(amount, sku): (&str, &str)| {
         let currency = form.text("currency");
         let percent = form.text("percent");

@@ -119,6 +119,14 @@ fn wrong(field: &str, detail: impl Into<Detail>) -> Problem {
     Problem::at(shop::Code::InvalidValue, format!("/{field}"), detail)
 }
 
+/// Refuses a change that makes products free, until the box `_free` is ticked. `field` has the cause.
+fn confirm_free(form: &Form, field: &str) -> Result<(), Problem> {
+    if form.text("_free").is_empty() {
+        return Err(wrong(field, detail!("this makes products free: correct it, or confirm it below")));
+    }
+    Ok(())
+}
+
 fn strings(list: &Value) -> Vec<String> {
     list.as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
 }
