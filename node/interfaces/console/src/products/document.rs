@@ -123,9 +123,8 @@ pub(super) fn read(
     });
     if current.is_none() {
         // Copies are made one option after the other. Shoppers expect the last option to change fastest.
-        let typed = Vec::from_iter(
-            take_items(&mut form.json()?, "options").iter().map(|option| strings(&option["more"])),
-        );
+        let typed =
+            Vec::from_iter(take_items(&mut form.json()?, "options").iter().map(options::added_values));
         input.variants.sort_by_cached_key(|variant| {
             let place = |(name, values): (&String, &Vec<String>)| {
                 values.iter().position(|value| variant.options.get(name) == Some(value))

@@ -22,7 +22,7 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
         if names.iter().any(|other| other == name) {
             return Err(wrong(&field, detail!("another option has this name")));
         }
-        if option["was"].is_null() && option["more"][0].is_null() {
+        if option["was"].is_null() && added_values(option).is_empty() {
             return Err(wrong(&format!("options/{at}/more"), detail!("fill in this field")));
         }
         names.push(name.to_owned());
@@ -30,15 +30,17 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
     check_texts(options, variants)?;
     for variant in variants.iter_mut() {
         let old = take(variant, "options");
-        let value =
-            |option: &Value| option["was"].as_str().map_or(&option["more"][0], |was| &old[was]).clone();
+        let value = |option: &Value| match option["was"].as_str() {
+            Some(was) => old[was].clone(),
+            None => json!(added_values(option).first()),
+        };
         let values =
             names.iter().cloned().zip(options.iter().map(value)).filter(|(_, value)| !value.is_null());
         put(variant, &["options"], values.collect());
     }
     for (at, (option, name)) in options.iter().zip(&names).enumerate() {
         let mut known = BTreeSet::from_iter(variants.iter().map(|variant| variant["options"].to_string()));
-        let more = strings(&option["more"]);
+        let more = added_values(option);
         let mut added = Vec::new();
         for (source, value) in
             variants.iter().flat_map(|source| more.iter().map(move |value| (source, value)))
@@ -60,6 +62,25 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
     Ok(names)
 }
 
+/// Returns the values to add. A comma separates them, except between two digits, as in `0,3 l`.
+pub(super) fn added_values(option: &Value) -> Vec<String> {
+    let is_digit = |sign: char| sign.is_ascii_digit();
+    let mut values = Vec::new();
+    for typed in strings(&option["more"]) {
+        let mut start = 0;
+        for (at, _) in typed.match_indices(',') {
+            let is_decimal = typed[..at].ends_with(is_digit) && typed[at + 1..].starts_with(is_digit);
+            if !is_decimal {
+                values.push(typed[start..at].trim().to_owned());
+                start = at + 1;
+            }
+        }
+        values.push(typed[start..].trim().to_owned());
+    }
+    values.retain(|value| !value.is_empty());
+    values
+}
+
 /// Checks names and values where they were typed. The API reports a value at its variant, which may have no field yet.
 fn check_texts(options: &[Value], variants: &[Value]) -> Result<(), Problem> {
     let mut checks = Checks::new();
@@ -69,7 +90,7 @@ fn check_texts(options: &[Value], variants: &[Value]) -> Result<(), Problem> {
             option["name"].as_str(),
             1..=MAX_OPTION_NAME_CHARS,
         );
-        for value in strings(&option["more"]) {
+        for value in added_values(option) {
             checks.line(&format!("/options/{at}/more"), &value, 1..=MAX_OPTION_VALUE_CHARS);
         }
         let Some(was) = option["was"].as_str() else { continue };
@@ -98,6 +119,12 @@ fn copy(source: &Value, options: Value) -> Value {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+
+    #[test]
+    fn a_comma_separates_values_unless_it_is_in_a_number() {
+        let option = json!({"more": ["S,M, L,", "0,3 l, 0,5 l", "36, 38", ","]});
+        assert_eq!(super::added_values(&option), ["S", "M", "L", "0,3 l", "0,5 l", "36", "38"]);
+    }
 
     #[test]
     fn added_values_make_the_missing_combinations_and_stored_variants_stay() {
