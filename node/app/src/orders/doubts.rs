@@ -9,6 +9,8 @@ use storage::{Fault, ReadBytes};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Doubt {
+    /// A withdrawal is open, also if it covers only some items.
+    Withdrawn,
     /// Also by an inquiry, or in the order whose return has paid for this one.
     Disputed,
     /// Also while the money is still on its way back.
@@ -30,7 +32,10 @@ pub struct LeftOut {
 /// # Errors
 /// When the state cannot be read.
 pub fn doubt(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Option<Doubt>, Fault> {
-    Ok(if !Warning::disputes(read, id)?.is_empty() {
+    let withdrawals = shop::withdrawal::queries::of_order(read, id)?;
+    Ok(if withdrawals.iter().any(|(_, withdrawal)| withdrawal.is_open()) {
+        Some(Doubt::Withdrawn)
+    } else if !Warning::disputes(read, id)?.is_empty() {
         Some(Doubt::Disputed)
     } else if order.has_refunded_goods_left()
         || (order.captured() > 0 && order.refunding() >= order.captured())

@@ -7,7 +7,7 @@ use shop::catalog::{Sku, indexed_product, release};
 use shop::ids::{LabelId, LocationId, OrderId};
 use shop::order::{Deliveries, Delivery, Line, Order, Status, notes, queries};
 use shop::user::Scope;
-use shop::{Code, Private, inventory};
+use shop::{Code, Private, inventory, withdrawal};
 use shopnode_api_types::Reference;
 use shopnode_api_types::order::{MAX_BATCH, PackedItem, PackingList, PackingSlip, Pick};
 use shopnode_gateway::{Call, Problem, ReadResult};
@@ -64,7 +64,13 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
             for (position, line, quantity) in to_pack(view, id, &order)? {
                 let item = item(view, &order, position, quantity, sees_images)?;
                 let expected_on = release::expected_on(view, line, now)?;
-                for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
+                let mut left = quantity;
+                for from in &line.allocations {
+                    let units = from.outstanding().min(left);
+                    if units == 0 {
+                        continue;
+                    }
+                    left -= units;
                     let pick =
                         picks.entry((from.location, item.sku.clone(), expected_on)).or_insert_with(|| Pick {
                             location: locations
@@ -75,10 +81,10 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
                             orders: Vec::new(),
                             expected_on,
                         });
-                    pick.item.quantity += from.outstanding();
+                    pick.item.quantity += units;
                     match pick.orders.last_mut() {
-                        Some((number, units)) if *number == order.number => *units += from.outstanding(),
-                        _ => pick.orders.push((order.number, from.outstanding())),
+                        Some((number, sum)) if *number == order.number => *sum += units,
+                        _ => pick.orders.push((order.number, units)),
                     }
                 }
                 items.push(item);
@@ -146,7 +152,7 @@ fn item(
     })
 }
 
-/// Returns the goods that are left to ship. Once all have shipped, it returns those of the latest shipment.
+/// Returns the goods that are left to ship and not withdrawn. Once all have shipped, it returns those of the latest shipment.
 fn to_pack<'a>(view: &View<'_>, id: OrderId, order: &'a Order) -> Result<Vec<(u16, &'a Line, u32)>, Fault> {
     if !matches!(order.status, Status::Open | Status::Completed)
         || order.cancel_wanted
@@ -161,8 +167,9 @@ fn to_pack<'a>(view: &View<'_>, id: OrderId, order: &'a Order) -> Result<Vec<(u1
     let latest =
         order.fulfilments.iter().rfind(|parcel| deliveries.of_fulfilment(parcel) != Delivery::Nothing);
     let latest = latest.filter(|_| is_shipped);
+    let free = withdrawal::may_ship(view, id, order)?;
     let units =
-        goods.map(|(at, line)| (at, line, latest.map_or(line.outstanding(), |parcel| parcel.units(at))));
+        goods.map(|(at, line)| (at, line, latest.map_or(free[usize::from(at)], |parcel| parcel.units(at))));
     Ok(units.filter(|(.., units)| *units > 0).collect())
 }
 

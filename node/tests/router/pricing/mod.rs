@@ -22,6 +22,7 @@ mod line_fields;
 mod look_up;
 mod messages;
 mod names;
+mod order_forms;
 mod order_pages;
 mod order_work;
 mod payments;

@@ -71,7 +71,6 @@ pub(super) fn draft(
         "would_ship_unpaid": order.would_ship_unpaid(view, id)?,
         "is_charged_back": order.would_ship_charged_back(view, id)?,
         "obstacle": obstacle.map(|it| keyed(&it.detail)),
-        "is_withdrawn": shop::withdrawal::queries::of_order(view, id)?.iter().any(|(_, it)| it.is_open()),
         "refused": LabelView::all(id, order).last().filter(|it| it.state == State::Failed).map(shown),
     }))
 }

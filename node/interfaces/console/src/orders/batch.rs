@@ -83,14 +83,11 @@ async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersView)?;
     let content = page.call.read(move |view| {
         let mut orders = Vec::new();
-        let mut withdrawn = Vec::new();
         let left_out = doubts::left_out(view, &ids)?;
         for id in ids {
-            let withdrawals = shop::withdrawal::queries::of_order(view, id)?;
-            withdrawn.extend(withdrawals.iter().any(|(_, found)| found.is_open()).then_some(id));
             orders.extend(queries::get(view, id)?.map(|order| OrderView::of(id, &order)));
         }
-        Ok(json!({"orders": orders, "withdrawn": withdrawn, "left_out": left_out, "carriers": carriers(view)?}))
+        Ok(json!({"orders": orders, "left_out": left_out, "carriers": carriers(view)?}))
     });
     Ok(page.show("orders/ship.html", content.await?.value))
 }
