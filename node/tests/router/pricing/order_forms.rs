@@ -1,11 +1,13 @@
 //! The console's forms for orders act on what they show, and say what else follows.
 
 use serde_json::json;
+use shop::payment::{DisputeStatus, PaymentStatus};
 
+use super::messages::card;
 use super::{Shop, each};
 use crate::console_controls::has;
 use crate::pages::harness_with;
-use crate::product_forms::open;
+use crate::product_forms::{open, send, submit};
 
 async fn shop() -> Shop {
     Shop::open(harness_with(|_| {}), "EUR", &[(1000, 3)]).await
@@ -24,4 +26,39 @@ async fn a_withdrawn_order_is_not_picked() {
     assert_eq!(list["skipped"], json!([1001]));
     let page = open(&shop.harness, "/console/orders/print?orders=1001,1002").await;
     has(&page, &["#1001: This order has an open withdrawal."]);
+}
+
+#[tokio::test]
+async fn a_batch_neither_drops_nor_repeats_a_tracking_number_unasked() {
+    let shop = shop().await;
+    let first = shop.placed(json!({})).await;
+    shop.placed(json!({})).await;
+    let page = open(&shop.harness, "/console/orders/ship?orders=1001,1002").await;
+    let typed =
+        [("carrier", "DHL"), ("tracking/=1001", "JD1"), ("tracking/=1002", "jd 1"), ("orders", "1001")];
+    let refused = submit(&shop.harness, &page, "ship", &typed).await.text;
+    has(&refused, &["order is not selected", "value=\"jd 1\""]);
+
+    let refused = submit(&shop.harness, &page, "ship", &typed[..3]).await.text;
+    has(&refused, &["have the same tracking number", "name=\"one_parcel\""]);
+    assert_eq!(shop.get(&first).await["fulfilments"], json!([]));
+    send(&shop.harness, &refused, "ship", &[("one_parcel", "on")]).await;
+    assert_eq!(shop.get(&first).await["fulfilments"][0]["tracking"]["number"], "JD1");
+}
+
+#[tokio::test]
+async fn a_file_holds_back_a_disputed_order() {
+    let shop = shop().await;
+    let disputed = shop.placed(json!({"payment": card()})).await;
+    shop.card_is(&disputed, PaymentStatus::Captured).await;
+    shop.dispute_is(&disputed, DisputeStatus::NeedsResponse).await;
+    shop.placed(json!({})).await;
+    let body = "--b\r\nContent-Disposition: form-data; name=\"_key\"\r\n\r\n1\r\n\
+        --b\r\nContent-Disposition: form-data; name=\"list\"; filename=\"list.csv\"\r\n\r\n\
+        1001,JD1,DHL\n1002,JD2,DHL\r\n--b--\r\n";
+    let headers = ["content-type: multipart/form-data; boundary=b", "sec-fetch-site: same-origin"];
+    let page = shop.harness.admin("POST /console/orders/ship", &headers, body).await.text;
+    has(&page, &["1 shipped, 1 not", "#1001: The customer disputes the payment.", "value=\"JD1\""]);
+    assert!(!page.contains("#1001\" checked"), "{page}");
+    assert_eq!(shop.get(&disputed).await["fulfilments"], json!([]));
 }

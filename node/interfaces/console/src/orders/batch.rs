@@ -1,16 +1,18 @@
 //! Printing and shipping the orders that are ticked in the list.
 
+use std::collections::BTreeMap;
+
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 use shop::ids::OrderId;
-use shop::order::{Tracking, queries};
+use shop::order::{Tracking, by_number, queries};
 use shop::storefront::storefront;
 use shop::user::Scope;
 use shop::{Code, Detail, detail};
 use shopnode_api_types::order::{MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Limit, Reference};
 use shopnode_app::lists::list_orders;
-use shopnode_app::orders::doubts::{self, LeftOut};
+use shopnode_app::orders::doubts::{self, Doubt, LeftOut};
 use shopnode_app::orders::packing::{label_slips, named_orders, packing_list};
 use shopnode_app::orders::shipments::ship_orders;
 use shopnode_files::{tracking_list, tracking_list_as_written};
@@ -93,33 +95,102 @@ async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
 }
 
 pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
-    let sent = async {
-        let shipments = shipments(&form)?;
-        let results = ship_orders(&form.call, &shipments, form.fingerprint).await?;
-        Ok::<_, Problem>((shipments, results))
-    };
-    let (shipments, results) = match sent.await {
-        Ok(sent) => sent,
+    let Batch { shipped, failures, left } = match send(&page, &form).await {
+        Ok(batch) => batch,
         Err(problem) => {
             let screen = screen(&page, named(&page, form.text("_listed")).await?).await?;
             return Ok(screen.and(kept_tracking(&form)).with_form(&form, Some(problem)).into_response());
         }
     };
-    let mut failures = Vec::new();
-    let mut left = Vec::new();
-    for (shipment, ShipmentResult { order, error }) in shipments.iter().zip(results) {
-        if let Some(error) = error {
-            // A number from a file may be no order's.
-            left.extend(named(&page, &order).await.unwrap_or_default());
-            let error = with_keyed(&error, "detail", &error.detail);
-            failures.push(json!({"number": order, "error": error, "tracking": shipment.tracking}));
-        }
-    }
-    let shipped = shipments.len() - failures.len();
     if failures.is_empty() {
         return Ok(see_other(&done(format!("/console/orders?view=to_ship&count={shipped}"), "shipped")));
     }
     Ok(screen(&page, left).await?.and(json!({"failures": failures, "shipped": shipped})).into_response())
+}
+
+/// An order's number, and its tracking.
+type Row = (u64, Option<Tracking>);
+
+#[derive(Default)]
+struct Batch {
+    shipped: usize,
+    failures: Vec<Value>,
+    /// The orders of the failures.
+    left: Vec<OrderId>,
+}
+
+async fn send(page: &Page, form: &Form) -> Result<Batch, Problem> {
+    let rows = chosen_rows(form)?;
+    check_shared_numbers(form, &rows)?;
+    let held = if form.text("_listed").is_empty() { unseen_doubts(page, &rows).await? } else { Vec::new() };
+    let mut batch = Batch::default();
+    let mut shipments = Vec::new();
+    for (number, tracking) in rows {
+        if let Some(LeftOut { id, doubt, .. }) = held.iter().find(|order| order.number == number) {
+            batch.left.push(*id);
+            batch.failures.push(json!({"number": number.to_string(), "doubt": doubt, "tracking": tracking}));
+        } else {
+            let order = Reference::Name(number.to_string());
+            shipments.push(ShipmentInput { order, tracking, if_revision: shown_revision(form, number) });
+        }
+    }
+    if shipments.is_empty() {
+        return Ok(batch);
+    }
+    let results = ship_orders(&form.call, &shipments, form.fingerprint).await?;
+    for (shipment, ShipmentResult { order, error }) in shipments.iter().zip(results) {
+        let Some(error) = error else {
+            batch.shipped += 1;
+            continue;
+        };
+        // A number from a file may be no order's.
+        batch.left.extend(named(page, &order).await.unwrap_or_default());
+        let error = with_keyed(&error, "detail", &error.detail);
+        batch.failures.push(json!({"number": order, "error": error, "tracking": shipment.tracking}));
+    }
+    Ok(batch)
+}
+
+/// Returns the orders of a file that the list would not have ticked. Shipping refuses test orders by itself.
+async fn unseen_doubts(page: &Page, rows: &[Row]) -> Result<Vec<LeftOut>, Problem> {
+    let numbers = Vec::from_iter(rows.iter().map(|row| row.0));
+    let found = page.call.read(move |view| {
+        let mut found = Vec::new();
+        for number in numbers {
+            let Some((id, order)) = by_number(view, number)? else { continue };
+            let doubt = doubts::doubt(view, id, &order)?.filter(|doubt| *doubt != Doubt::Test);
+            found.extend(doubt.map(|doubt| LeftOut { id, number, doubt }));
+        }
+        Ok(found)
+    });
+    Ok(found.await?.value)
+}
+
+/// One tracking number for two orders is a slip, unless staff say that the orders share a parcel.
+fn check_shared_numbers(form: &Form, rows: &[Row]) -> Result<(), Problem> {
+    if !form.text("one_parcel").is_empty() {
+        return Ok(());
+    }
+    let mut owners = BTreeMap::new();
+    for (second, tracking) in rows {
+        let Some(tracking) = tracking else { continue };
+        if let Some(first) = owners.insert(tracking.number.replace(' ', "").to_uppercase(), *second) {
+            let is_listed = !form.text("_listed").is_empty();
+            let pointer = if is_listed { format!("/tracking/={second}") } else { "/_list".to_owned() };
+            let detail = detail!(
+                "orders {first} and {second} have the same tracking number: correct it, or confirm that they share a parcel",
+                first,
+                second
+            );
+            return Err(Problem::at(Code::Conflict, pointer, detail));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the numbers of the orders that a batch's form has shown.
+fn shown_numbers(form: &Form) -> impl Iterator<Item = u64> {
+    form.all("_revisions").filter_map(|pair| pair.split_once(' ')?.0.parse().ok())
 }
 
 /// Returns the tracking that the rows of a refused form start with, and whether they have all of its file, which the browser drops.
@@ -131,7 +202,7 @@ fn kept_tracking(form: &Form) -> Value {
     let untouched = |field: &str| if form.is_changed(field) { "" } else { form.text(field) };
     let is_cleared = |field: &str| form.is_changed(field) && form.text(field).is_empty();
     let mut kept = Map::new();
-    for number in form.all("_revisions").filter_map(|pair| pair.split_once(' ')?.0.parse::<u64>().ok()) {
+    for number in shown_numbers(form) {
         let number_field = format!("tracking/={number}");
         let carrier_field = format!("carriers/={number}");
         let is_typed = form.is_changed(&number_field) && !form.text(&number_field).is_empty();
@@ -149,20 +220,15 @@ fn kept_tracking(form: &Form) -> Value {
 }
 
 /// Returns the ticked orders with their tracking. If the page lists no orders, the file names them.
-fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
+fn chosen_rows(form: &Form) -> Result<Vec<Row>, Problem> {
     let wrong = |pointer: &str, detail: Detail| Problem::at(Code::InvalidValue, pointer, detail);
-    let shipment = |number: u64, tracking| ShipmentInput {
-        order: Reference::Name(number.to_string()),
-        tracking,
-        if_revision: shown_revision(form, number),
-    };
     let file = form.files("list").next().map(|file| tracking_list(&file.bytes, form.text("carrier")));
     let mut rows = file.transpose().map_err(|detail| wrong("/_list", detail))?;
     if form.text("_listed").is_empty() {
         let rows = rows.ok_or_else(|| wrong("/_list", detail!("choose a file").into()))?;
-        return Ok(rows.into_iter().map(|(number, tracking)| shipment(number, Some(tracking))).collect());
+        return Ok(rows.into_iter().map(|(number, tracking)| (number, Some(tracking))).collect());
     }
-    let mut shipments = Vec::new();
+    let mut chosen = Vec::<Row>::new();
     for number in form.all("orders").filter_map(|number| number.parse::<u64>().ok()) {
         let field = format!("tracking/={number}");
         let own_carrier = form.text(&format!("carriers/={number}"));
@@ -183,7 +249,7 @@ fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
             _ if carrier.is_empty() => return Err(wrong("/carrier", detail!("fill in this field").into())),
             _ => Some(Tracking { carrier: carrier.to_owned(), number: typed.to_owned(), url: None }),
         };
-        shipments.push(shipment(number, tracking));
+        chosen.push((number, tracking));
     }
     if let Some((number, _)) = rows.iter().flatten().next() {
         return Err(wrong(
@@ -191,8 +257,15 @@ fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
             detail!("order {number} is in the file, but it is not selected", number),
         ));
     }
-    if shipments.is_empty() {
+    for number in shown_numbers(form).filter(|number| chosen.iter().all(|row| row.0 != *number)) {
+        let field = format!("tracking/={number}");
+        if !form.text(&field).is_empty() {
+            let detail = detail!("this order is not selected: select it, or clear its tracking number");
+            return Err(wrong(&format!("/{field}"), detail.into()));
+        }
+    }
+    if chosen.is_empty() {
         return Err(Problem::new(Code::InvalidValue, detail!("select at least one order")));
     }
-    Ok(shipments)
+    Ok(chosen)
 }
