@@ -4,7 +4,7 @@ use serde_json::json;
 use shop::payment::{DisputeStatus, PaymentStatus};
 
 use super::messages::card;
-use super::{Shop, each};
+use super::{Shop, each, id};
 use crate::console_controls::has;
 use crate::pages::harness_with;
 use crate::product_forms::{open, send, submit};
@@ -61,4 +61,28 @@ async fn a_file_holds_back_a_disputed_order() {
     has(&page, &["1 shipped, 1 not", "#1001: The customer disputes the payment.", "value=\"JD1\""]);
     assert!(!page.contains("#1001\" checked"), "{page}");
     assert_eq!(shop.get(&disputed).await["fulfilments"], json!([]));
+}
+
+#[tokio::test]
+async fn a_draft_keeps_nothing_of_its_earlier_customer() {
+    let shop = shop().await;
+    let address = |name: &str| json!({"name": name, "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
+    let bob = json!({"email": "bob@example.com", "addresses": [address("Bob")]});
+    let bob = shop.send("POST /admin/v1/customers", bob).await.expect(201);
+    let choice = format!("customer:{}", id(&bob));
+    for (email, name) in [("ada@example.com", "Bob"), ("bob@example.com", "Typed")] {
+        let draft = json!({
+            "currency": "EUR", "email": email, "phone": "+4930901820", "details": {"company": "Old Ltd"},
+            "shipping_address": address("Typed"), "billing_address": address("Typed"),
+        });
+        let draft = shop.send("POST /admin/v1/drafts", draft).await.expect(201);
+        let page = open(&shop.harness, &format!("/console/drafts/{}", id(&draft))).await;
+        has(&page, &["value=\"Old Ltd\""]);
+        send(&shop.harness, &page, "draft", &[("_action", choice.as_str())]).await;
+        let content = shop.get(&format!("/admin/v1/drafts/{}", id(&draft))).await["content"].take();
+        assert_eq!(content["shipping_address"]["name"], name);
+        for field in ["billing_address", "phone"] {
+            assert_eq!(content[field].is_null(), name == "Bob", "{content}");
+        }
+    }
 }

@@ -8,7 +8,7 @@ use shop::catalog::Sku;
 use shop::ids::{CustomerId, DraftId, OrderId};
 use shop::order::DraftLine;
 use shop::storefront::storefront;
-use shop::user::{BuyerDetails, Scope, normalize_email};
+use shop::user::{BuyerDetails, Scope, is_same_email, normalize_email};
 use shop::{Code, Private, detail};
 use shopnode_api_types::order::DraftInput;
 use shopnode_api_types::pricing::QuoteView;
@@ -84,11 +84,18 @@ async fn only_match(page: &Page, id: Option<DraftId>, form: &Form) -> Result<Opt
 }
 
 async fn save(page: &Page, id: Option<DraftId>, form: &Form, action: &str) -> Result<String, Problem> {
-    let mut draft = typed(form, &stored(page, id).await?.0)?;
+    let (before, _) = stored(page, id).await?;
+    let mut draft = typed(form, &before)?;
     let damaged = || Problem::new(Code::MalformedBody, "the form is damaged: load its page again");
     match action.split_once(':') {
         Some(("add", sku)) => add(&mut draft, sku.parse().map_err(|_| damaged())?),
-        Some(("customer", id)) => address_to(page, &mut draft, id.parse().map_err(|_| damaged())?).await?,
+        Some(("customer", id)) => {
+            let customer = read_customer(page, id.parse().map_err(|_| damaged())?).await?;
+            if names_another(&before, &customer) {
+                forget_buyer(&mut draft);
+            }
+            address_to(&mut draft, customer);
+        }
         _ if action == "pay" && draft.lines.is_empty() => {
             return Err(Problem::at(
                 Code::InvalidValue,
@@ -146,10 +153,33 @@ fn add(draft: &mut DraftInput, sku: Sku) {
     }
 }
 
-/// Makes the draft a customer's. An address that it already has stays.
-async fn address_to(page: &Page, draft: &mut DraftInput, id: CustomerId) -> Result<(), Problem> {
+async fn read_customer(page: &Page, id: CustomerId) -> Result<CustomerView, Problem> {
     page.call.require(Scope::CustomersRead)?;
-    let CustomerView { email, phone, addresses, details, .. } = find_customer(&page.call, id).await?.value;
+    Ok(find_customer(&page.call, id).await?.value)
+}
+
+/// Returns whether a draft is for somebody else: by its account, or else its email address, or else its phone number.
+fn names_another(draft: &DraftInput, customer: &CustomerView) -> bool {
+    match (draft.customer_id, &draft.email) {
+        (Some(id), _) => id != customer.id,
+        (None, Some(email)) => {
+            customer.email.as_ref().is_none_or(|own| !is_same_email(own.reveal(), email.reveal()))
+        }
+        (None, None) => draft.phone.is_some() && draft.phone != customer.phone,
+    }
+}
+
+/// Removes what [`address_to`] would keep of an earlier buyer.
+fn forget_buyer(draft: &mut DraftInput) {
+    draft.phone = None;
+    draft.shipping_address = None;
+    draft.billing_address = None;
+    draft.details.0.purchase_order = None;
+}
+
+/// Makes the draft a customer's. An address that it already has stays.
+fn address_to(draft: &mut DraftInput, customer: CustomerView) {
+    let CustomerView { id, email, phone, addresses, details, .. } = customer;
     draft.customer_id = Some(id);
     draft.email = email;
     draft.phone = phone.or(draft.phone.take());
@@ -157,7 +187,6 @@ async fn address_to(page: &Page, draft: &mut DraftInput, id: CustomerId) -> Resu
         draft.shipping_address = addresses.into_inner().into_iter().next().map(Private);
     }
     copy_details(draft, details.into_inner());
-    Ok(())
 }
 
 /// Copies what belongs to the buyer, and not to one of their orders.
@@ -176,7 +205,8 @@ async fn stored(page: &Page, id: Option<DraftId>) -> Result<(DraftInput, Option<
     let mut draft: DraftInput = from_value(json!({"currency": currency}))?;
     let unknown = |name: &str| Problem::new(Code::NotFound, format!("there is no such {name}"));
     if let Some(id) = page.parameter("customer") {
-        address_to(page, &mut draft, id.parse().map_err(|_| unknown("customer"))?).await?;
+        let customer = read_customer(page, id.parse().map_err(|_| unknown("customer"))?).await?;
+        address_to(&mut draft, customer);
     } else if let Some(id) = page.parameter("order").filter(|_| page.may(Scope::OrdersView)) {
         let id: OrderId = id.parse().map_err(|_| unknown("order"))?;
         let order =
