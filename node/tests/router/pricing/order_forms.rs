@@ -4,13 +4,17 @@ use serde_json::json;
 use shop::payment::{DisputeStatus, PaymentStatus};
 
 use super::messages::card;
-use super::{Shop, each, id};
+use super::{Shop, each, eur, id};
 use crate::console_controls::has;
 use crate::pages::harness_with;
 use crate::product_forms::{open, send, submit};
 
 async fn shop() -> Shop {
     Shop::open(harness_with(|_| {}), "EUR", &[(1000, 3)]).await
+}
+
+fn console(path: &str) -> String {
+    path.replace("/admin/v1", "/console")
 }
 
 #[tokio::test]
@@ -85,4 +89,19 @@ async fn a_draft_keeps_nothing_of_its_earlier_customer() {
             assert_eq!(content[field].is_null(), name == "Bob", "{content}");
         }
     }
+}
+
+#[tokio::test]
+async fn swapping_one_of_three_units_keeps_two() {
+    let mut shop = Shop::open(harness_with(|_| {}), "EUR", &[]).await;
+    let variant = |size: &str| json!({"sku": size, "options": {"size": size}, "prices": [eur(1000)], "details": {"tracks_stock": false}});
+    let shirt = json!({"title": "Shirt", "status": "published", "variants": [variant("M"), variant("L")]});
+    shop.change("POST /admin/v1/products", shirt).await;
+    shop.lines.push(json!({"sku": "M", "quantity": 3}));
+    let order = shop.placed(json!({})).await;
+    let page = open(&shop.harness, &format!("{}/items", console(&order))).await;
+    send(&shop.harness, &page, "items", &[("units/=0", "1"), ("swap/=0", "L"), ("_confirmed", "3000")]).await;
+    let lines = shop.get(&order).await["lines"].take();
+    assert_eq!(each(&lines, "/quantity"), json!([3, 1]));
+    assert_eq!(each(&lines, "/canceled"), json!([1, 0]));
 }

@@ -131,15 +131,18 @@ fn input(form: &Form, order: &Order) -> Result<EditInput, Problem> {
         let had = line.outstanding();
         let wanted = units(format!("units/={position}"), line.outstanding())?;
         let swap = changed(&format!("swap/={position}")).and_then(|sku| sku.as_str()?.parse::<Sku>().ok());
-        let kept = if swap.is_some() { 0 } else { had.min(wanted) };
+        // With a swap, the quantity counts the new units, and each replaces an old one.
+        let is_swap = swap.is_some() && wanted > 0;
+        let kept = if is_swap { had.saturating_sub(wanted) } else { had.min(wanted) };
+        let added = if is_swap { wanted } else { wanted - kept };
         if had > kept {
             input.remove.push(FulfilmentLineInput { line: position, quantity: had - kept });
         }
-        if wanted > kept {
+        if added > 0 {
             let own = form.call.app.read_now(|view| Ok(line.current_sku(view)?))?.value;
             input.add.push(LineInput {
                 sku: swap.unwrap_or(own),
-                quantity: wanted - kept,
+                quantity: added,
                 recipient: None,
                 fields: order.line_values(position),
             });
