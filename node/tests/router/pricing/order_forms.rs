@@ -105,3 +105,15 @@ async fn swapping_one_of_three_units_keeps_two() {
     assert_eq!(each(&lines, "/quantity"), json!([3, 1]));
     assert_eq!(each(&lines, "/canceled"), json!([1, 0]));
 }
+
+#[tokio::test]
+async fn an_address_abroad_is_refused_only_if_its_tax_differs() {
+    for (one_stop_shop, status) in [(false, 204), (true, 409)] {
+        let shop = shop().await;
+        shop.tax(json!({"one_stop_shop": one_stop_shop})).await;
+        let order = shop.placed(json!({})).await;
+        let vienna = json!({"shipping_address": {"country": "AT", "postal_code": "1010"}});
+        let sent = shop.send(&format!("PATCH {order}/contact"), vienna).await;
+        assert_eq!(sent.status, status, "{}", sent.text);
+    }
+}

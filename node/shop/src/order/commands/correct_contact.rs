@@ -7,12 +7,12 @@ use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
 use crate::order::{self, Corrected, Order};
 use crate::payment::gift_card_limit;
-use crate::pricing::tax::TaxProvider;
+use crate::pricing::tax::{TaxProvider, TaxReason};
 use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
 use crate::private::Private;
 use crate::rejection::check_revision;
 use crate::user::{Address, has_email, is_same_email_at};
-use crate::version::{NEW_LINKS_SINCE, SAME_TAX_SINCE};
+use crate::version::{HOME_RATE_ADDRESSES_SINCE, NEW_LINKS_SINCE, SAME_TAX_SINCE};
 use crate::{Code, Ctx, Detail, Event, Halt, Outcome, Rejection, detail};
 
 /// Corrects how the customer is reached. An order's amounts never change with it, so an address that is taxed
@@ -162,7 +162,8 @@ fn check_amounts(
     if let Some(incomplete) = new.obstacles.iter().find(is_incomplete) {
         return Err(incomplete.clone().into());
     }
-    if ctx.active_version >= SAME_TAX_SINCE && !is_taxed_alike(&old, &new) {
+    let has_same_reasons = reasons(&old, ctx.active_version) == reasons(&new, ctx.active_version);
+    if ctx.active_version >= SAME_TAX_SINCE && !(has_same_reasons && has_same_rates(&old, &new)) {
         let pointer = if before[0] == after[0] { "/billing_address" } else { "/shipping_address" };
         let detail =
             detail!("this address is taxed differently: cancel or refund the order, and place a new one");
@@ -172,12 +173,11 @@ fn check_amounts(
         return Ok(());
     }
     let shipping = |priced: &Priced| priced.breakdown.shipping.as_ref().map(|charge| charge.price);
-    let reasons = |priced: &Priced| Vec::from_iter(priced.breakdown.lines.iter().map(|line| line.tax_reason));
     let cause = if shipping(&old).is_some() && shipping(&new).is_none() {
         detail!("the order's shipping method does not deliver to this address")
     } else if shipping(&old) != shipping(&new) {
         detail!("shipping to this address has a different price")
-    } else if old.breakdown.taxes != new.breakdown.taxes || reasons(&old) != reasons(&new) {
+    } else if old.breakdown.taxes != new.breakdown.taxes || !has_same_reasons {
         detail!("this address is taxed differently")
     } else if before[0] != after[0] && pricing.is_some_and(|pricing| pricing.live_rate().is_some()) {
         detail!("the order's live shipping rate was for the old address")
@@ -193,13 +193,21 @@ fn check_amounts(
     Err(Rejection::at(Code::Conflict, "/keep_amounts", detail).into())
 }
 
-/// Returns whether each line is taxed for the same reason, in the same place and at the same rates. Amounts do not count,
-/// because they change with the price of shipping.
-fn is_taxed_alike(old: &Priced, new: &Priced) -> bool {
+/// Returns why each line is taxed. The shop's own tax on a sale to another member state is the same as at home.
+fn reasons(priced: &Priced, active_version: u32) -> Vec<Option<TaxReason>> {
+    let reason = |line: &PricedLine| match line.tax_reason {
+        Some(TaxReason::Origin) if active_version >= HOME_RATE_ADDRESSES_SINCE => {
+            Some(TaxReason::Destination)
+        }
+        other => other,
+    };
+    priced.breakdown.lines.iter().map(reason).collect()
+}
+
+/// Returns whether each line is taxed in the same place and at the same rates. Amounts do not count, because they change
+/// with the price of shipping.
+fn has_same_rates(old: &Priced, new: &Priced) -> bool {
     let mut lines = old.breakdown.lines.iter().zip(&new.breakdown.lines);
-    if lines.clone().any(|(before, after)| before.tax_reason != after.tax_reason) {
-        return false;
-    }
     // Only the provider knows its local rates. Within a state, staff decide, so that they can correct a postal code.
     if let (Some(before), Some(after)) = (&old.tax_question, &new.tax_question) {
         let before = &before.place;

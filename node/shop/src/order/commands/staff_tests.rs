@@ -127,12 +127,17 @@ fn keeping_the_amounts_does_not_move_an_order_to_another_tax() {
     };
     let zurich = ("CH", None, "8001");
     let berlin = ("DE", None, "10115");
+    let vienna = ("AT", None, "1010");
     let austin = ("US", Some("TX"), "78701");
     for (version, provider, from, to, is_accepted) in [
         (9, "own", zurich, berlin, true),
         (10, "own", zurich, berlin, false),
         (10, "own", berlin, ("DE", None, "80331"), true),
         (10, "own", berlin, ("CY", None, "1010"), false),
+        (11, "own", berlin, vienna, false),
+        (12, "own", berlin, vienna, true),
+        (12, "own", vienna, berlin, true),
+        (12, "own", vienna, ("CY", None, "1010"), false),
         (10, "outside_or_own", austin, ("US", Some("TX"), "78702"), true),
         (10, "outside_or_own", austin, ("US", Some("NY"), "10001"), false),
     ] {
