@@ -265,6 +265,8 @@ pub const STOCK_HISTORY_SINCE: u32 = 12;
 pub const RETENTION_SINCE: u32 = 12;
 /// An address can be corrected between the shop's country and a member state whose buyers pay the shop's own rates.
 pub const HOME_RATE_ADDRESSES_SINCE: u32 = 12;
+/// A correction of the email address sends the order's new payment link there.
+pub const RESENT_LINKS_SINCE: u32 = 12;
 /// The shop's time can be set back.
 pub const REWIND_SINCE: u32 = 12;
 

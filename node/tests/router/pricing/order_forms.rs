@@ -117,3 +117,23 @@ async fn an_address_abroad_is_refused_only_if_its_tax_differs() {
         assert_eq!(sent.status, status, "{}", sent.text);
     }
 }
+
+#[tokio::test]
+async fn a_corrected_email_address_gets_the_new_link() {
+    let shop = shop().await;
+    shop.change("PATCH /admin/v1/storefront", json!({"access": "open"})).await;
+    let confirmed = shop.placed(json!({})).await;
+    let page = open(&shop.harness, &console(&confirmed)).await;
+    send(&shop.harness, &page, "contact", &[("email", "eve@example.com")]).await;
+    assert_eq!(each(&shop.get("/admin/v1/notifications").await["data"], "/kind"), json!(["order_confirmed"]));
+
+    let unpaid = shop.placed(json!({"payment": null})).await;
+    shop.act(&unpaid, "payment-link", json!({"days": 7, "send_email": false})).await;
+    let contact = format!("PATCH {unpaid}/contact");
+    for (patch, requests) in [(json!({"phone": "+4930901820"}), 0), (json!({"email": "eve@example.com"}), 1)]
+    {
+        shop.change(&contact, patch).await;
+        let timeline = shop.get(&format!("{unpaid}/timeline")).await.to_string();
+        assert_eq!(timeline.matches("order.payment_requested").count(), requests, "{timeline}");
+    }
+}

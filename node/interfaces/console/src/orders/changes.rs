@@ -123,6 +123,12 @@ pub async fn correct(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Res
                 detail.map_or(problem, |detail| Problem::new(Code::InvalidValue, detail))
             },
         )?;
+        if form.is_changed("email") && !form.text("_resend").is_empty() {
+            form.mark_partly_saved();
+            let resend = ResendEmail { order: id, notification: None };
+            form.step("resend")?.execute(resend, form.fingerprint).await?;
+            return Ok("resent");
+        }
         Ok("saved")
     };
     submit(page, id, &form, corrected).await

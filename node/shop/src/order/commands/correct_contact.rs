@@ -5,14 +5,14 @@ use crate::catalog::Skus;
 use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
-use crate::order::{self, Corrected, Order};
+use crate::order::{self, Corrected, Order, lifecycle};
 use crate::payment::gift_card_limit;
 use crate::pricing::tax::{TaxProvider, TaxReason};
 use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
 use crate::private::Private;
 use crate::rejection::check_revision;
 use crate::user::{Address, has_email, is_same_email_at};
-use crate::version::{HOME_RATE_ADDRESSES_SINCE, NEW_LINKS_SINCE, SAME_TAX_SINCE};
+use crate::version::{HOME_RATE_ADDRESSES_SINCE, NEW_LINKS_SINCE, RESENT_LINKS_SINCE, SAME_TAX_SINCE};
 use crate::{Code, Ctx, Detail, Event, Halt, Outcome, Rejection, detail};
 
 /// Corrects how the customer is reached. An order's amounts never change with it, so an address that is taxed
@@ -67,7 +67,8 @@ impl Execute for CorrectContact {
         if before != after && (!self.keep_amounts || ctx.active_version >= SAME_TAX_SINCE) {
             check_amounts(ctx, &draft.order, &before, &after, self.keep_amounts)?;
         }
-        if !is_same_email_at(&email, &personal.email, ctx.active_version) {
+        let is_new_email = !is_same_email_at(&email, &personal.email, ctx.active_version);
+        if is_new_email {
             gift_card_limit::count_new_address(ctx, &draft.order)?;
             end_link(ctx, &mut draft, &email)?;
         }
@@ -87,9 +88,19 @@ impl Execute for CorrectContact {
             draft.order.personal = Some(Private(personal));
             let corrected = Corrected { order_id: self.order, number: draft.order.number, fields };
             ctx.emit(Event::Order(order::Event::Corrected(corrected)));
+            if is_new_email && draft.order.resends_payment_link(ctx.active_version) {
+                lifecycle::emit(ctx, &draft, order::Event::PaymentRequested);
+            }
             draft.save(ctx)?;
         }
         Ok(Outcome::Done)
+    }
+}
+
+impl Order {
+    /// Returns whether a corrected email address gets a new payment link. After a restore, the order may be paid already.
+    pub fn resends_payment_link(&self, active_version: u32) -> bool {
+        active_version >= RESENT_LINKS_SINCE && self.link_ends_at().is_some() && self.restore_hold.is_none()
     }
 }
 
