@@ -137,3 +137,19 @@ async fn a_corrected_email_address_gets_the_new_link() {
         assert_eq!(timeline.matches("order.payment_requested").count(), requests, "{timeline}");
     }
 }
+
+#[tokio::test]
+async fn an_invoice_with_a_corrected_address_is_pointed_out_until_it_is_replaced() {
+    let shop = super::invoices::open("payment").await;
+    let order = shop.placed(json!({})).await;
+    shop.act(&order, "mark-paid", json!({})).await;
+    let is_said =
+        async || open(&shop.harness, &console(&order)).await.contains("still has the earlier address");
+    let contact = format!("PATCH {order}/contact");
+    shop.change(&contact, json!({"shipping_address": {"phone": "+4930901820"}})).await;
+    assert!(!is_said().await);
+    shop.change(&contact, json!({"shipping_address": {"line1": "2 Side St"}})).await;
+    assert!(is_said().await);
+    shop.act(&order, "invoices", json!({"replace": true})).await;
+    assert!(!is_said().await);
+}

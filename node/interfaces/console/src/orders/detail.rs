@@ -133,6 +133,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "reversible": Vec::from_iter((0..order.attempts.len()).filter(|at| order.attempts[*at].is_reversible())),
             "has_link": has_order_pages && order.payable_until().is_ok(),
             "resends_link": order.resends_payment_link(app.health.active_version()),
+            "is_invoice_outdated": shop::invoice::queries::is_outdated(view, id, &order)?,
             "returns": crate::returns::of_order(view, id, &order)?,
             "labels": crate::labels::card(id, &order),
             "carriers": carriers(view)?,
