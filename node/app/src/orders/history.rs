@@ -9,6 +9,7 @@ use shopnode_api_types::email::NotificationText;
 use shopnode_api_types::order::{NoteView, TimelineStepView};
 use shopnode_base::terms::STORE;
 use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_workers::email::{Links, for_staff};
 use storage::{Fault, Read, View};
 
 /// Returns what colleagues call an actor. A member's email address takes the scope `staff:write`, so only its start is shown.
@@ -53,7 +54,11 @@ pub async fn read_email(call: &Call, seq: u64) -> Result<ReadResult<Notification
     call.read(move |view| {
         let missing = || Problem::new(Code::NotFound, format!("there is no notification {seq}"));
         let notification = view.get::<Notifications>(&seq)?.ok_or_else(missing)?;
-        let mail = shopnode_workers::email::for_staff(view, seq, &notification, &app.themes)?
+        let console = app.http.console_base();
+        let links =
+            Links { base: &app.public_base, console: &console, has_order_pages: app.storefront.is_none() };
+        let is_public = app.http.public_url.is_some() || app.is_trial();
+        let mail = for_staff(view, seq, &notification, &app.themes, is_public.then_some(&links))?
             .map_err(|why| Problem::new(Code::Conflict, why))?;
         Ok(NotificationText {
             notification: (seq, &notification).into(),

@@ -39,7 +39,7 @@ pub struct ResendInput {
     pub notification_id: Option<u64>,
 }
 
-/// An email as it would be sent now, without its links.
+/// An email as it would be sent now, without the tokens in its links.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NotificationText {
     pub notification: NotificationView,

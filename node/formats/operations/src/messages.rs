@@ -17,7 +17,7 @@ operations! {
     ListNotifications: GET "/admin/v1/notifications", Policy::only(OrdersView),
         (Query<NotificationsQuery>) -> 200 "Notifications": List<NotificationView>;
 
-    /// Returns the text of an email, without its links.
+    /// Returns the text of an email, without the tokens in its links.
     ///
     /// The shop does not store what it sent. The text is composed from the order and the theme as they are now.
     GetNotificationText: GET "/admin/v1/notifications/{id}/text", Policy::only(OrdersView),

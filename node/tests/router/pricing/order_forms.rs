@@ -153,3 +153,15 @@ async fn an_invoice_with_a_corrected_address_is_pointed_out_until_it_is_replaced
     shop.act(&order, "invoices", json!({"replace": true})).await;
     assert!(!is_said().await);
 }
+
+#[tokio::test]
+async fn staff_read_an_email_with_its_link_but_without_the_token() {
+    let shop = shop().await;
+    shop.change("PATCH /admin/v1/storefront", json!({"access": "open"})).await;
+    let order = shop.placed(json!({})).await;
+    shop.act(&order, "resend", json!({})).await;
+    let seq = shop.get("/admin/v1/notifications").await["data"][0]["cause_seq"].take();
+    let email = shop.get(&format!("/admin/v1/notifications/{seq}/text")).await;
+    let link = order.replace("/admin/v1", "https://shop.example");
+    has(email["text"].as_str().unwrap(), &[&format!("{link}/…\n")]);
+}

@@ -60,6 +60,18 @@ pub struct Site<'a> {
     pub token: Option<&'a dyn Fn(u32) -> String>,
     /// Signs the links to files, which also work with a merchant's own storefront.
     pub downloads: Option<&'a GuestTokens>,
+    /// Whether files are listed although `downloads` cannot sign their links.
+    pub lists_unsigned_files: bool,
+}
+
+/// What staff read in place of a buyer's token.
+const HIDDEN: &str = "…";
+
+/// Where the links of emails lead.
+pub struct Links<'a> {
+    pub base: &'a str,
+    pub console: &'a str,
+    pub has_order_pages: bool,
 }
 
 /// An email, or why there is none to send.
@@ -135,17 +147,28 @@ pub fn mail(view: &View<'_>, seq: u64, notification: &Notification, site: &Site<
     Ok(drafted.and_then(|draft| draft.render(seq, notification, site.domain)))
 }
 
-/// Composes an email for staff to read. It has no links, because the customer's link can pay and cancel the order.
+/// Composes an email for staff to read. Its links have no tokens, because the customer's link can pay and cancel the order.
 ///
 /// # Errors
 /// When the state cannot be read.
-pub fn for_staff(view: &View<'_>, seq: u64, notification: &Notification, themes: &Themes) -> Composed<Mail> {
-    mail(
-        view,
-        seq,
-        notification,
-        &Site { themes, domain: "", base: None, console: None, token: None, downloads: None },
-    )
+pub fn for_staff(
+    view: &View<'_>,
+    seq: u64,
+    notification: &Notification,
+    themes: &Themes,
+    links: Option<&Links<'_>>,
+) -> Composed<Mail> {
+    let hidden: &dyn Fn(u32) -> String = &|_| HIDDEN.to_owned();
+    let site = Site {
+        themes,
+        domain: "",
+        base: links.map(|links| links.base),
+        console: links.map(|links| links.console),
+        token: links.is_some_and(|links| links.has_order_pages).then_some(hidden),
+        downloads: None,
+        lists_unsigned_files: true,
+    };
+    mail(view, seq, notification, &site)
 }
 
 pub fn draft(

@@ -103,6 +103,7 @@ fn prepare(
             themes: &mail.themes,
             domain: &mail.domain,
             downloads: mail.downloads.as_ref(),
+            lists_unsigned_files: false,
             base: mail.is_public.then_some(mail.public_base.as_str()),
             console: mail.is_public.then_some(mail.console_base.as_str()),
             token: token.as_ref().map(|token| token as &dyn Fn(u32) -> String),

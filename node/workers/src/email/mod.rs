@@ -42,7 +42,7 @@ use shopnode_cluster::peers::ExternalService;
 use tracing::warn;
 
 use self::agenda::{Agenda, News};
-pub use self::compose::{for_staff, sample, with_letterhead};
+pub use self::compose::{Links, for_staff, sample, with_letterhead};
 use self::rush::Rush;
 use self::send::{History, Sender, Tried};
 use super::context::{WorkerContext, WorkerError};

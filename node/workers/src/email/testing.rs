@@ -38,6 +38,7 @@ pub fn composed(
         console: None,
         token: None,
         downloads,
+        lists_unsigned_files: false,
     };
     let compose = |item: &shop::email::Item| {
         let state = shop::email::State::Pending { next_at: now };

@@ -187,6 +187,8 @@ pub async fn email(page: Page, PathIds(id, seq): PathIds<OrderId, u64>) -> Resul
     if email.notification.order_id != id {
         return Err(Problem::new(Code::NotFound, "the order has no such email"));
     }
-    let number = current(&page.call, id).await?.number;
-    Ok(page.show("orders/email.html", json!({"email": email, "number": number})))
+    let order = current(&page.call, id).await?;
+    let has_changed = order.updated_at > email.notification.created_at;
+    let content = json!({"email": email, "number": order.number, "has_changed": has_changed});
+    Ok(page.show("orders/email.html", content))
 }

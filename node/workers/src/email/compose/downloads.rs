@@ -5,8 +5,8 @@ use shop::order::downloads::{self, Access};
 use shopnode_theme::format;
 use storage::Fault;
 
-use super::Facts;
 use super::page::{Page, Row};
+use super::{Facts, HIDDEN};
 
 impl Facts<'_> {
     /// Adds the links to each kind of email that can follow from the command with which an order becomes paid, and to
@@ -38,10 +38,15 @@ impl Facts<'_> {
                 let name = if download.access == Access::Unpaid { "unpaid" } else { "pre_order" };
                 page.paragraphs.push(format!("{title}: {}", texts.say("downloads", name, &[("day", &day)])));
             }
-            let links = self.site.base.zip(self.site.downloads).filter(|_| download.access.has_links());
-            let Some((base, tokens)) = links else { continue };
+            let Some(base) = self.site.base.filter(|_| download.access.has_links()) else { continue };
             for file in &download.files {
-                let path = tokens.download_path(self.id, self.order.link_generation, download.position, file);
+                let path = match self.site.downloads {
+                    Some(tokens) => {
+                        tokens.download_path(self.id, self.order.link_generation, download.position, file)
+                    }
+                    None if self.site.lists_unsigned_files => format!("/{HIDDEN}"),
+                    None => continue,
+                };
                 let label = format!("{} ({})", file.1.name, texts.file_size(file.1.bytes));
                 page.downloads.push(Row { label, value: format!("{base}{path}") });
             }

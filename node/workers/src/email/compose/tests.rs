@@ -44,6 +44,7 @@ fn site(themes: &Themes) -> Site<'_> {
         console: Some("https://shop.example"),
         token: Some(&token),
         downloads: None,
+        lists_unsigned_files: false,
     }
 }
 
