@@ -7,7 +7,7 @@ use shop::subscriber::{Consent, Content, Forms, SendContactMessage, Status};
 use shop::{Private, Rejection, Timestamp, detail};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::user::read_email;
+use crate::user::{check_email_domain, read_email};
 use crate::{Checks, Cursor, Limit};
 
 const MAX_MESSAGE_CHARS: usize = 4_000;
@@ -101,10 +101,7 @@ fn check_visitor(checks: &mut Checks, email: &Private<String>, language: Option<
         checks.language("/language", tag);
     }
     let email = read_email(checks, "/email", email.reveal());
-    // Browsers accept `ada@gmail`, and its owner would wait in vain.
-    if email.rsplit_once('@').is_some_and(|(_, domain)| !domain.contains('.')) {
-        checks.fail("/email", "the domain is incomplete: expected an address like ada@example.com");
-    }
+    check_email_domain(checks, "/email", &email);
     Private(email)
 }
 

@@ -12,6 +12,8 @@ use http::Uri;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use shop::Code;
+use shopnode_api_types::Checks;
+use shopnode_api_types::user::check_email_domain;
 use shopnode_gateway::cookies::refuse_cross_site;
 use shopnode_gateway::{App, Call, Problem, Raw, form_pairs};
 
@@ -97,6 +99,16 @@ impl Form {
     {
         let wrong = |error: T::Err| Problem::at(Code::InvalidValue, format!("/{name}"), error.to_string());
         self.text(name).parse().map_err(wrong)
+    }
+
+    /// Refuses an email address such as `ada@gmail`. The API accepts it, because programs and stored records may have one.
+    ///
+    /// # Errors
+    /// `invalid_value` at the field.
+    pub fn check_email_domain(&self, name: &str) -> Result<(), Problem> {
+        let mut checks = Checks::new();
+        check_email_domain(&mut checks, &format!("/{name}"), self.text(name));
+        Ok(checks.finish()?)
     }
 
     /// Returns the form with the errors of a problem. The last member of each pointer names the field: `/addresses/0/city` is

@@ -79,7 +79,11 @@ async fn send(
     form: Form,
 ) -> Result<Response, Problem> {
     let input = SignInCodeInput { email: Private(form.text("email").to_owned()), device_token: None };
-    let token = match send_code(&call, address, &input, form.fingerprint()).await {
+    let sent = match form.check_email_domain("email") {
+        Ok(()) => send_code(&call, address, &input, form.fingerprint()).await,
+        Err(problem) => Err(problem),
+    };
+    let token = match sent {
         Ok((_, token)) => token,
         Err(problem) => {
             let provider = provider_link(&call, form.text("next"));

@@ -47,6 +47,7 @@ mod subscribers;
 mod tags;
 mod text_filters;
 mod traffic;
+mod typed_by_buyers;
 mod waiting_room;
 mod withdrawal;
 

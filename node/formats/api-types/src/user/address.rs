@@ -78,6 +78,14 @@ pub fn read_email(checks: &mut Checks, pointer: &str, typed: &str) -> String {
     email.map_err(|error| checks.fail(pointer, refused(typed, error.to_string()))).unwrap_or_default()
 }
 
+/// Refuses an address whose domain has no dot. Browsers accept `ada@gmail`, and its owner would wait in vain.
+pub fn check_email_domain(checks: &mut Checks, pointer: &str, typed: &str) {
+    let lacks_dot = |email: String| email.rsplit_once('@').is_some_and(|(_, domain)| !domain.contains('.'));
+    if normalize_email(typed).is_ok_and(lacks_dot) {
+        checks.fail(pointer, "the domain is incomplete: expected an address like ada@example.com");
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use shop::user::Address;

@@ -50,6 +50,7 @@ async fn send(
 }
 
 async fn requested(call: &Call, address: ClientAddress, form: &Form) -> Result<(), Problem> {
+    form.check_email_domain("email")?;
     let email = NewEmailInput { email: Private(form.text("email").to_owned()) }.address()?;
     send_verification_code(call, address, &email, form.fingerprint()).await.map(drop)
 }

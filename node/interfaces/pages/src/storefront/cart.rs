@@ -254,6 +254,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
         let offered = Offered::new(&visit, view, id, &product);
         Ok(match chosen_variant(&product, &form) {
             _ if product.details.upcoming_release(visit.now).is_some() => Err("not_released"),
+            _ if form.check_email_domain("recipient_email").is_err() => Err("recipient_email"),
             Some(variant) if offered.offer(variant)?.is_none() => Err("no_price"),
             Some(variant)
                 if !offered.is_in_stock(variant)?

@@ -216,6 +216,9 @@ impl Draft {
         missing.extend(self.delivery.missing(form));
         missing.extend(fields::missing(form, BILLING).into_iter().filter(|_| has_billing));
         let mut errors = Vec::from_iter(missing.into_iter().map(|name| (name, "required")));
+        if form.check_email_domain("email").is_err() {
+            errors.push(("email".to_owned(), "email"));
+        }
         errors.extend(fields::wrong_postal_code(form, MAIN));
         errors.extend(fields::wrong_postal_code(form, BILLING).filter(|_| has_billing));
         let payment = self.payment_methods.iter().find(|method| method.value == form.text("payment"));
