@@ -71,7 +71,8 @@ fn read_own_id(table: &mut TaxTable, checks: &mut Checks, pointer: &str) {
     let is_in_eu = table.is_in_eu(&table.home, true);
     let mut as_vat_id = Checks::new();
     let id = read_vat_id(&mut as_vat_id, pointer, Some(&typed));
-    table.vat_id = id.filter(|id| as_vat_id.is_clean() && id.starts_with(char::is_alphabetic));
+    table.vat_id =
+        id.filter(|id| as_vat_id.is_clean() && id.bytes().take(2).all(|byte| byte.is_ascii_alphabetic()));
     if table.vat_id.is_none() && is_in_eu {
         checks
             .fail(pointer, refused(&typed, "expected a VAT id with its country's prefix, like DE123456789"));

@@ -56,20 +56,20 @@ pub fn has_country_prefix(typed: &str) -> bool {
     id.get(..2).is_some_and(|prefix| matches!(prefix, "EL" | "EU" | "XI") || input::country(prefix).is_some())
 }
 
-/// Returns a VAT id or a national tax ID in capitals, without the spaces and signs by which people group it.
+/// Returns a VAT id or a national tax ID in capitals, without the spaces and signs by which people group it. Any
+/// country's is accepted: only one that VIES confirms changes the tax.
 pub(crate) fn read_vat_id(checks: &mut Checks, pointer: &str, typed: Option<&str>) -> Option<String> {
     let typed = typed.filter(|typed| !typed.trim().is_empty())?;
-    let id = input::code(typed).replace([' ', '.', '-'], "").to_ascii_uppercase();
-    let id = id.strip_prefix("GR").map_or(id.clone(), |number| format!("EL{number}"));
+    let id = input::code(typed).replace([' ', '.', '-', '/'], "").to_uppercase();
+    // A Mexican RFC begins with letters of a name.
+    let greek = id.strip_prefix("GR").filter(|number| number.bytes().all(|byte| byte.is_ascii_digit()));
+    let id = greek.map_or(id.clone(), |number| format!("EL{number}"));
     let is_id = (4..=20).contains(&id.len())
-        && id.bytes().take(2).all(|byte| byte.is_ascii_alphabetic())
         && id.bytes().any(|byte| byte.is_ascii_digit())
-        && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+*".contains(&byte));
+        && id.chars().all(|sign| sign.is_ascii_alphanumeric() || "+*&Ñ".contains(sign));
     if !is_id && (id.len() > 20 || !TaxSystem::knows_id(&id)) {
-        checks.fail(
-            pointer,
-            input::refused(typed, "expected a VAT id with its country's prefix, like DE123456789, or a valid tax ID of Canada, Australia or New Zealand"),
-        );
+        let expected = "expected a VAT id like DE123456789, or another tax ID of 4 to 20 digits and letters";
+        checks.fail(pointer, input::refused(typed, expected));
     }
     Some(id)
 }

@@ -401,7 +401,7 @@ impl Question {
             has_details: true,
             errors: Vec::new(),
         };
-        if question.vat_id.take_if(|id| !fields::is_plausible_tax_id(visit, form, id)).is_some() {
+        if question.vat_id.take_if(|id| !fields::is_plausible_tax_id(form, id)).is_some() {
             question.errors.push(("vat_id".to_owned(), "vat_id"));
         }
         let typed = form.text("codes").split('\t').chain([form.text("code")]).map(str::trim);

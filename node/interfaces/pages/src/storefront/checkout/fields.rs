@@ -269,15 +269,12 @@ pub fn doubtful_street(form: &Form, prefix: &str, address: &Address) -> Option<(
     (lacks_house_number(address) && !form.has(HOUSE_NUMBER)).then(|| (format!("{prefix}line1"), HOUSE_NUMBER))
 }
 
-/// Checks a tax ID against the seller's and the buyer's country. The API takes that of any country, and a VAT ID without its
-/// prefix can pass for one by chance.
-pub fn is_plausible_tax_id(visit: &Visit, form: &Form, typed: &str) -> bool {
-    let countries =
-        home_country(visit).into_iter().chain([form.text("country"), form.text("billing_country")]);
-    let mut systems = countries.filter_map(TaxSystem::of);
-    let is_foreign = has_country_prefix(typed)
-        && systems.clone().all(|system| !typed.to_ascii_uppercase().starts_with(system.country));
-    is_foreign || systems.any(|system| system.read_id(typed).is_some())
+/// Finds a mistyped tax ID, if the shop knows the check digits of the buyer's country.
+pub fn is_plausible_tax_id(form: &Form, typed: &str) -> bool {
+    let country = form.text(if is_filled(form, BILLING) { "billing_country" } else { "country" });
+    let Some(system) = TaxSystem::of(country) else { return true };
+    let is_foreign = has_country_prefix(typed) && !typed.to_ascii_uppercase().starts_with(system.country);
+    is_foreign || TaxSystem::knows_id(typed)
 }
 
 /// Returns the names of the required fields of an address that are empty, in the order of the page.
