@@ -34,6 +34,7 @@ mod limits;
 mod line_fields;
 mod menu;
 mod meta;
+mod names;
 mod paypal;
 mod pickup_address;
 mod pickup_points;

@@ -528,7 +528,7 @@ impl Opened {
                 fulfilment
                     .lines
                     .iter()
-                    .filter_map(|(at, units)| Some((*units, lines.get(usize::from(*at))?.title.clone()))),
+                    .filter_map(|(at, units)| Some((*units, lines.get(usize::from(*at))?.name()))),
             ),
         };
         let shipments = order.shipments().map(shipment).collect();

@@ -42,7 +42,7 @@ pub(super) struct Shown {
     number: String,
     status: Status,
     is_withdrawal: bool,
-    /// The quantity and the title of each line.
+    /// The quantity and the name of each line.
     lines: Vec<(u32, String)>,
     /// What staff wrote with this status.
     message: Option<Private<String>>,
@@ -84,7 +84,7 @@ pub(super) fn shown(
         }
         let line = |line: &returns::Line| {
             let units = if one.received_at.is_some() { line.received } else { line.quantity };
-            Some((units, lines.get(usize::from(line.line)).filter(|_| units > 0)?.title.clone()))
+            Some((units, lines.get(usize::from(line.line)).filter(|_| units > 0)?.name()))
         };
         let is_approved = one.status == Status::Approved;
         let address = match &settings.address {

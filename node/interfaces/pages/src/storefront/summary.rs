@@ -91,6 +91,11 @@ impl Description {
 }
 
 impl Line {
+    /// Returns the title with the variant's options, for lists that have one text for each line.
+    pub fn name(&self) -> String {
+        if self.options.is_empty() { self.title.clone() } else { format!("{}, {}", self.title, self.options) }
+    }
+
     /// Shows the amounts of a line of the bill.
     pub fn billed(self, visit: &Visit, line: &bill::Line, currency: Currency) -> Line {
         let price = line.unit_price;
