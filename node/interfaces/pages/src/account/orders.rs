@@ -6,6 +6,7 @@ use axum::response::Response;
 use http::Uri;
 use serde::Serialize;
 use shop::Timestamp;
+use shop::bill::Bill;
 use shop::calendar::Calendar;
 use shop::ids::OrderId;
 use shop::money::Money;
@@ -63,6 +64,9 @@ struct Row {
     /// The name of a text in `[order]`.
     status: &'static str,
     due: Option<Money>,
+    /// As on the order's page.
+    refunded: Option<Money>,
+    to_refund: Option<Money>,
     pay_by: Option<String>,
     /// Whether a return is in progress.
     has_return: bool,
@@ -136,6 +140,8 @@ async fn list(call: &Call, texts: Arc<Texts>, start: Start, form: Form) -> Resul
         for id in ids {
             let Some(order) = queries::get(view, id)? else { continue };
             let lines = downloads::of_order(&app, &texts, view, id, &order)?;
+            let bill = Bill::of_order(&order);
+            let if_any = |amount: i64| (amount > 0).then(|| bill.money(amount));
             rows.push(Row {
                 downloads: lines.into_iter().flat_map(|line| line.files).collect(),
                 number: order.number,
@@ -147,6 +153,8 @@ async fn list(call: &Call, texts: Arc<Texts>, start: Start, form: Form) -> Resul
                     other => other,
                 },
                 due: order.manual_payment_due(),
+                refunded: if_any(bill.balance.refunded),
+                to_refund: if_any(bill.balance.to_refund),
                 pay_by: order.pay_by().map(|at| deadline(at, settings.time_zone.as_deref(), &texts)),
                 has_return: order.returns.iter().any(|one| one.status.is_open()),
                 may_return: (0..)
