@@ -175,6 +175,23 @@ async fn the_checkout_is_kept_with_the_cart_and_erased_with_the_person() {
 }
 
 #[tokio::test]
+async fn the_cart_has_the_bill_of_the_checkout() {
+    let shop = Shop::open().await;
+    let card = shop.admin("POST /admin/v1/gift-cards", json!({"amount": euros(500)})).await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let page = browser.page("/checkout").await;
+    let chosen = [("shipping_method", "express"), ("code", card["code"].as_str().unwrap())];
+    browser.check_out("/checkout/update", &page, &chosen).await;
+    has(&browser.page("/cart").await, &["Express", "<dd>€17.90", "<dd>-€5.00", "<dd>€12.90"]);
+
+    // The saved method does not serve this country, and the postal code is too long.
+    let postal_code = "1".repeat(40);
+    browser.check_out("/checkout/save", &page, &[("country", "US"), ("postal_code", &postal_code)]).await;
+    has(&browser.page("/cart").await, &["<dd>€19.00"]);
+}
+
+#[tokio::test]
 async fn a_cart_follows_its_customer() {
     let shop = shop_with_accounts().await;
     let mut phone = shop.browser();

@@ -24,6 +24,7 @@ use super::bill::BillView;
 use super::card::Card;
 use super::cart_edit::take_replaced;
 use super::cart_links::with_linked_codes;
+use super::checkout::estimate::Estimate;
 use super::content::not_found;
 use super::free_shipping::FreeShipping;
 use super::line_fields;
@@ -31,7 +32,7 @@ use super::offer::Offered;
 use super::product::{self, chosen_variant};
 use super::quantities::{self, ADJUSTED};
 use super::structured::variant_path;
-use super::summary::{Line, assumed_country, tax_note};
+use super::summary::{Line, tax_note};
 use super::tags::Report;
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
 use crate::form::{Form, parameter};
@@ -81,15 +82,8 @@ impl OwnCart {
         Ok(Some(OwnCart { call, view, stored, codes }))
     }
 
-    /// Returns the cart with a quote for a member's address, or else for the shop's own country.
-    pub async fn priced(&self, visit: &Visit) -> Result<CartView, Problem> {
-        let address = visit.member.as_ref().and_then(|member| member.address.as_ref());
-        let query = CartQuery {
-            country: assumed_country(visit).map(str::to_owned),
-            region: address.map(|address| address.region().to_owned()),
-            postal_code: address.map(|address| address.postal_code().to_owned()),
-            ..CartQuery::default()
-        };
+    /// Returns the cart with a quote.
+    pub async fn priced(&self, visit: &Visit, query: CartQuery) -> Result<CartView, Problem> {
         let vat_check = visit.member.as_ref().and_then(|member| member.checkout.vat_check.clone());
         self.stored.view(&self.call, query, self.codes.clone(), vat_check).await
     }
@@ -152,7 +146,7 @@ pub async fn with_cart_units(call: &Call, response: Response) -> Result<Response
 struct CartPage {
     head: Head,
     lines: Vec<Line>,
-    /// An estimate, for a delivery in the shop's own country.
+    /// An estimate, with what the shopper has chosen at the checkout so far.
     bill: Option<BillView>,
     tax: Option<&'static str>,
     free_shipping: Option<FreeShipping>,
@@ -185,17 +179,21 @@ pub async fn to_unpaid_order(visit: Visit, call: Call) -> Result<Response, Probl
 
 async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Result<Response, Problem> {
     let mut cart = OwnCart::open_for(visit, call).await?;
+    let mut shown = None;
+    let mut free_shipping = None;
     if let Some(cart) = &mut cart {
         // A link can change the visitor's currency on any page.
         if cart.view.currency != visit.frame.currency {
             *cart = Box::pin(in_visitors_currency(visit, cart)).await?;
         }
-        cart.view = cart.priced(visit).await?;
+        let estimate = Box::pin(Estimate::of(visit, cart)).await?;
+        free_shipping =
+            estimate.country.and_then(|country| FreeShipping::of(visit, &estimate.view, &country));
+        shown = estimate.bill;
+        cart.view = estimate.view;
     }
-    let free_shipping = cart.as_ref().and_then(|cart| FreeShipping::of(visit, &cart.view));
     let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
     let bill = quote.map(QuoteView::bill);
-    let shown = quote.zip(bill.as_ref()).map(|(quote, bill)| BillView::of(visit, bill, Some(&quote.pricing)));
     let reader = visit.clone();
     let items = cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default();
     // An empty cart's page lists products.
@@ -212,7 +210,7 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
             .flat_map(|line| &line.problems)
             .any(|it| it.code == ItemProblemCode::CustomerRequired),
         lines,
-        bill: shown.map(|bill| BillView { is_estimate: true, ..bill }),
+        bill: shown,
         tax: tax_note(visit, visit.frame.currency),
         free_shipping,
         is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),

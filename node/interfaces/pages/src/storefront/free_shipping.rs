@@ -4,7 +4,6 @@ use serde::Serialize;
 use shop::Money;
 use shopnode_api_types::cart::CartView;
 
-use super::summary::assumed_country;
 use super::visit::Visit;
 
 #[derive(Serialize)]
@@ -17,8 +16,11 @@ pub struct FreeShipping {
 
 impl FreeShipping {
     /// Only the methods in the cart's quote count: another may be free, but not carry this weight.
-    pub fn of(visit: &Visit, cart: &CartView) -> Option<FreeShipping> {
-        let quote = cart.quote.as_ref().filter(|quote| quote.pricing.shipping.is_some())?;
+    pub fn of(visit: &Visit, cart: &CartView, country: &str) -> Option<FreeShipping> {
+        let quote = cart.quote.as_ref()?;
+        if quote.pricing.shipping.as_ref()?.is_pickup {
+            return None;
+        }
         let deliveries = quote.shipping_options.iter().filter(|option| !option.is_pickup);
         let from = deliveries.filter_map(|option| option.free_from).map(|from| from.amount).min()?;
         let cards = cart.items.iter().filter(|item| item.sellable && item.is_gift_card);
@@ -32,7 +34,7 @@ impl FreeShipping {
         Some(FreeShipping {
             missing: Money::new(from - reached, cart.currency),
             percent: (reached * 100).checked_div(from)?,
-            country: visit.frame.texts.country(assumed_country(visit)?).to_owned(),
+            country: visit.frame.texts.country(country).to_owned(),
         })
     }
 }

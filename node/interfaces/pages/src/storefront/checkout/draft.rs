@@ -19,6 +19,7 @@ use shopnode_gateway::Problem;
 
 use super::advice;
 use super::delivery::{self, Delivery};
+use super::estimate::assumed_place;
 use super::fields::{self, BILLING, HOUSE_NUMBER, MAIN};
 use super::points::{self, Points};
 use super::waiver::{self, Waiver};
@@ -73,9 +74,9 @@ pub struct ShippingChoice {
 }
 
 /// What the quote is asked for. Input that the quote rejects is dropped from it, and gets an error at its field.
-struct Question {
-    codes: Vec<Code>,
-    shipping_method: Option<Slug>,
+pub(super) struct Question {
+    pub codes: Vec<Code>,
+    pub shipping_method: Option<Slug>,
     wants_pickup: Option<bool>,
     vat_id: Option<String>,
     has_details: bool,
@@ -108,7 +109,7 @@ impl Draft {
             match quoted {
                 Ok(quote) if !question.drop_unusable(visit, &quote.value) => break quote.value,
                 Err(problem) if !question.drop_invalid(&problem) => {
-                    let has_price = cart.priced(visit).await?.quote.is_some();
+                    let has_price = cart.priced(visit, assumed_place(visit)).await?.quote.is_some();
                     return if has_price { Err(problem) } else { Ok(None) };
                 }
                 _ => {}
@@ -338,7 +339,7 @@ impl Draft {
 }
 
 /// Takes the gift cards among the codes off the quote's bill, and shows it.
-fn with_gift_cards(
+pub(super) fn with_gift_cards(
     visit: &Visit,
     quote: &QuoteView,
     bill: &mut Bill,
@@ -391,7 +392,7 @@ fn promotion_codes(codes: &[Code]) -> Vec<String> {
 }
 
 impl Question {
-    fn read(visit: &Visit, form: &Form, cart: &OwnCart) -> Result<Question, Problem> {
+    pub fn read(visit: &Visit, form: &Form, cart: &OwnCart) -> Result<Question, Problem> {
         let buys_gift_cards = cart.view.items.iter().any(|item| item.is_gift_card);
         let mut question = Question {
             codes: Vec::new(),
@@ -447,7 +448,7 @@ impl Question {
 
     /// Drops a code that does not apply, or a shipping method that the address does not have or the shopper no longer wants.
     /// Returns whether there was one.
-    fn drop_unusable(&mut self, visit: &Visit, quote: &QuoteView) -> bool {
+    pub fn drop_unusable(&mut self, visit: &Visit, quote: &QuoteView) -> bool {
         let is_offered = |method: &Slug| {
             quote
                 .shipping_options

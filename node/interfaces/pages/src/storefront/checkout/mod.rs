@@ -6,6 +6,7 @@
 pub(super) mod advice;
 mod delivery;
 mod draft;
+pub(super) mod estimate;
 mod fields;
 mod points;
 mod saved;

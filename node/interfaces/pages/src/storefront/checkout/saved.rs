@@ -56,13 +56,20 @@ fn input(call: &Call, form: &Form) -> CheckoutInput {
     input
 }
 
-/// Returns the form as the shopper has left it. A customer's account fills the gaps.
-pub async fn form(cart: &OwnCart) -> Result<Form, Problem> {
+/// Returns the form as the shopper has left it.
+pub fn as_left(cart: &OwnCart) -> Form {
     let typed = &cart.stored.checkout.input.reveal().fields;
-    let mut form = match &cart.stored.last_order {
+    let form = match &cart.stored.last_order {
         Some((_, order)) if typed.is_empty() => of_order(order),
         _ => Form::of(typed.clone()),
     };
+    form.with("codes", cart.codes.join("\t"))
+}
+
+/// Returns that form with its gaps filled from a customer's account.
+pub async fn form(cart: &OwnCart) -> Result<Form, Problem> {
+    let typed = &cart.stored.checkout.input.reveal().fields;
+    let mut form = as_left(cart);
     if let Some(id) = cart.call.principal.customer() {
         let (_, known) = load_customer(&cart.call, id).await?;
         if !super::fields::is_filled(&form, MAIN) {
@@ -76,7 +83,7 @@ pub async fn form(cart: &OwnCart) -> Result<Form, Problem> {
         }
         form = with_defaults(form, [("email", Some(known.email))]);
     }
-    Ok(form.with("codes", cart.codes.join("\t")))
+    Ok(form)
 }
 
 fn of_order(order: &Order) -> Form {
