@@ -269,6 +269,8 @@ pub const HOME_RATE_ADDRESSES_SINCE: u32 = 12;
 pub const RESENT_LINKS_SINCE: u32 = 12;
 /// The shop's time can be set back.
 pub const REWIND_SINCE: u32 = 12;
+/// Invoices and credit notes name goods and shipping methods in their own language.
+pub const TRANSLATED_INVOICES_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -11,7 +11,7 @@ use crate::invoice::billable::billable;
 use crate::invoice::{
     Event, Fonts, Invoice, InvoiceSettings, Invoiced, Invoices, InvoicesByNumber, InvoicingTable, IssueOn,
     Issued, Kind, Ledgers, LineKind, Missing, Reference, Rendering, Series, WaitingInvoices, content,
-    local_tax, retention, settings,
+    local_tax, retention, settings, translation,
 };
 use crate::ledger::{self, Posting, Reason, Subject};
 use crate::order::{Order, Status};
@@ -19,7 +19,8 @@ use crate::payment::receivable::invoice_due_at;
 use crate::storefront::{invoice_language, invoice_texts};
 use crate::time::Timestamp;
 use crate::version::{
-    INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE, PROMPT_INVOICES_SINCE, WAITING_INVOICES_SINCE,
+    INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE, PROMPT_INVOICES_SINCE, TRANSLATED_INVOICES_SINCE,
+    WAITING_INVOICES_SINCE,
 };
 
 /// Issues what a change of an order calls for. It never rejects, because the change may be a fact, such as a payment.
@@ -186,6 +187,7 @@ impl Issuer<'_> {
         let date = offsets.date(ctx.now);
         let groups = ledger::by_class(&postings, Subject::Goodwill);
         let has_details = ctx.active_version >= INVOICE_DETAILS_SINCE;
+        let language = if has_details { invoice_language(&*ctx.tx, &language)? } else { language };
         let mut lines = Vec::new();
         let mut line_fields = BTreeMap::new();
         for posting in &postings {
@@ -194,10 +196,14 @@ impl Issuer<'_> {
             {
                 line_fields.insert(lines.len() as u16, order.line_fields(position).to_vec());
             }
-            lines.extend(match has_details {
+            let mut posted = match has_details {
                 true => content::lines(ctx, order, kind, posting, &invoiced.postings, &groups),
                 false => vec![content::line(order, posting, &groups)],
-            });
+            };
+            if ctx.active_version >= TRANSLATED_INVOICES_SINCE {
+                translation::translate(&*ctx.tx, order, posting, &language, &mut posted)?;
+            }
+            lines.extend(posted);
         }
         if let Some(buyer) = &mut buyer {
             buyer.0.line_fields = line_fields;
@@ -280,7 +286,6 @@ impl Issuer<'_> {
                     .filter(|entry| entry.reason == Reason::Payment && entry.money.is_some());
                 invoice.prepaid_on = payments.map(|entry| entry.at).max().map(|at| offsets.date(at));
             }
-            invoice.language = invoice_language(&*ctx.tx, &invoice.language)?;
             invoice.texts = invoice_texts(&*ctx.tx, &invoice.language)?;
             let rules = ctx.rules.get(&*ctx.tx)?;
             let rate =

@@ -28,6 +28,7 @@ mod settings;
 pub mod testing;
 #[cfg(test)]
 pub(crate) mod tests;
+mod translation;
 mod waiting;
 
 pub use commands::*;
