@@ -95,7 +95,10 @@ impl Connected {
     }
 
     async fn order(&self) -> Sale {
-        let mut browser = self.shop.browser();
+        self.order_in(&mut self.shop.browser()).await
+    }
+
+    async fn order_in(&self, browser: &mut super::Browser<'_>) -> Sale {
         browser.add_tea().await;
         let page = browser.page("/checkout").await;
         let placed = browser.check_out("/checkout", &page, &[("payment", "connected:paypal")]).await;
@@ -237,6 +240,20 @@ async fn only_a_completed_capture_confirms_the_order() {
             it.act(&sale, action).await;
             has(&it.heading(&sale).await, &[heading]);
         }
+    }
+}
+
+#[tokio::test]
+async fn the_cart_and_the_checkout_tell_of_a_decline() {
+    let it = Connected::open().await;
+    let failed = "did not go through";
+    let mut browser = it.shop.browser();
+    let sale = it.order_in(&mut browser).await;
+    assert!(!browser.page("/cart").await.contains(failed));
+    it.act(&sale, Action::Decline).await;
+    it.record(&it.capture(&sale).await.unwrap());
+    for path in ["/cart", "/checkout"] {
+        has(&browser.page(path).await, &[failed, "View the order"]);
     }
 }
 

@@ -29,6 +29,7 @@ use super::content::not_found;
 use super::free_shipping::FreeShipping;
 use super::line_fields;
 use super::offer::Offered;
+use super::order::has_failed_payment;
 use super::product::{self, chosen_variant};
 use super::quantities::{self, ADJUSTED};
 use super::structured::variant_path;
@@ -93,6 +94,7 @@ impl OwnCart {
         let (id, order) = self.stored.last_order.as_ref()?;
         (order.status == Status::PendingPayment && !order.cancel_wanted).then(|| UnpaidOrder {
             number: order.number,
+            has_failed_payment: has_failed_payment(order),
             url: visit.frame.order_path(*id, &visit.app.keys.guests.for_link(*id, order.link_generation)),
         })
     }
@@ -108,6 +110,9 @@ impl OwnCart {
 pub struct UnpaidOrder {
     number: u64,
     url: String,
+    /// Present after a decline.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_failed_payment: bool,
 }
 
 /// Returns the cart whose token the browser has.

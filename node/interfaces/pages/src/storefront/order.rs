@@ -92,6 +92,11 @@ impl Payment {
     }
 }
 
+/// Returns whether the order's latest payment was declined, and no other has begun.
+pub fn has_failed_payment(order: &Order) -> bool {
+    Payment::of(order) == Payment::Failed
+}
+
 fn provider_page(order: &Order) -> Option<&str> {
     let (_, attempt) = order.open_attempt().filter(|(_, attempt)| attempt.state == State::RequiresAction)?;
     match &attempt.next_action {
