@@ -20,6 +20,7 @@ use crate::inventory::LocationBook;
 use crate::outcome::Outcome;
 use crate::payment::{self, TracedStep};
 use crate::pricing::RulesCache;
+use crate::pricing::shipping::ShippingTable;
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::storefront::execute_recording_edits;
@@ -110,6 +111,7 @@ pub struct Shop {
     rules: RulesCache,
     settings: Decoded<Settings>,
     locations: Decoded<LocationBook>,
+    shipping: Decoded<ShippingTable>,
 }
 
 impl Shop {
@@ -265,6 +267,7 @@ impl Shop {
             rules: &self.rules,
             settings: &mut self.settings,
             locations: &mut self.locations,
+            shipping: &mut self.shipping,
         };
         let outcome = execute_recording_edits(&mut ctx, &envelope.command).inspect_err(|_| {
             if storage::planted!("rejection-takes-a-number") {

@@ -7,6 +7,7 @@ use crate::event::{Counters, Event};
 use crate::ids::IdSource;
 use crate::inventory::LocationBook;
 use crate::pricing::RulesCache;
+use crate::pricing::shipping::ShippingTable;
 use crate::settings::Settings;
 use crate::time::Timestamp;
 
@@ -29,6 +30,8 @@ pub struct Ctx<'a, 's> {
     pub(crate) rules: &'a RulesCache,
     pub(crate) settings: &'a mut Decoded<Settings>,
     pub(crate) locations: &'a mut Decoded<LocationBook>,
+    /// For saving products. That may change the rules halfway through a command, so it must not fill `rules`.
+    pub(crate) shipping: &'a mut Decoded<ShippingTable>,
 }
 
 impl Ctx<'_, '_> {

@@ -12,6 +12,7 @@ use shop::catalog::{self, Change, Content, Outcome, PutField, Sku, Slug, UpsertP
 use shop::ids::ProductId;
 use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
+use shop::pricing::shipping::ShippingTable;
 use shop::rejection::At;
 use shop::{Code, Command, Detail, Halt, Rejection, detail};
 use shopnode_api_types::catalog::HasImages;
@@ -21,7 +22,7 @@ use shopnode_base::terms::Consistency;
 use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
 use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
-use storage::{BlobHash, Fault, View};
+use storage::{BlobHash, Decoded, Fault, View};
 
 use super::edits;
 use super::effects::ProductEffects;
@@ -475,10 +476,11 @@ impl Run {
             let mut counts = (0, 0, 0);
             let mut taken = Vec::new();
             let mut rejected = Vec::new();
+            let mut shipping = Decoded::default();
             for content in &products {
                 let found = catalog::product_by_slug(view, &content.slug)?;
                 let before = found.as_ref().map(|(_, product)| product);
-                if let Some(rejection) = rejection_of(view, before, content, version)? {
+                if let Some(rejection) = rejection_of(view, &mut shipping, before, content, version)? {
                     rejected.push((content.slug.clone(), rejection));
                     continue;
                 }
@@ -621,11 +623,12 @@ impl Run {
 /// Returns why the shop would reject a product, whatever the other products are.
 fn rejection_of(
     view: &View<'_>,
+    shipping: &mut Decoded<ShippingTable>,
     before: Option<&catalog::Product>,
     content: &Content,
     version: u32,
 ) -> Result<Option<Rejection>, Fault> {
-    match catalog::check_product(view, before, content, "", version) {
+    match catalog::check_product(view, shipping, before, content, "", version) {
         Ok(()) => Ok(not_to_be_proposed(
             &Command::from(UpsertProducts { products: vec![content.clone()] }),
             version,

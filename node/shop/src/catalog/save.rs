@@ -12,12 +12,13 @@ use crate::ctx::Ctx;
 use crate::ids::{ProductId, VariantId};
 use crate::metadata::{self, Holder};
 use crate::money::{MAX_AMOUNT_MINOR, Money};
+use crate::pricing::shipping::{ShippingTable, check_weights};
 use crate::pricing::{check_areas, collections, history, tax};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 use crate::version::{LARGE_PRODUCTS_SINCE, STOREFRONT_SINCE};
 use std::collections::{BTreeMap, BTreeSet};
-use storage::{Read, ReadBytes};
+use storage::{Decoded, Read, ReadBytes};
 
 const MAX_CATEGORY_DEPTH: usize = 8;
 
@@ -66,7 +67,7 @@ fn revise(
     content: &Content,
     pointer: &str,
 ) -> Result<Product, Halt> {
-    check_product(&*ctx.tx, before, content, pointer, ctx.active_version)?;
+    check_product(&*ctx.tx, ctx.shipping, before, content, pointer, ctx.active_version)?;
     let stored = before.iter().flat_map(|product| &product.variants).flat_map(|it| &it.details.price_rules);
     let stored = stored.flat_map(|rule| &rule.areas);
     for (at, variant) in content.variants.iter().enumerate() {
@@ -94,6 +95,7 @@ fn revise(
 /// Makes the checks that do not depend on other products, so that a dry run can make them too.
 pub fn check_product(
     read: &dyn ReadBytes,
+    shipping: &mut Decoded<ShippingTable>,
     before: Option<&Product>,
     content: &Content,
     pointer: &str,
@@ -108,7 +110,7 @@ pub fn check_product(
         stored.filter_map(|variant| variant.details.tax_category.as_ref()),
         |at| format!("{pointer}/variants/{at}/details/tax_category"),
     )?;
-    crate::pricing::shipping::check_weights(read, active_version, before, content, pointer)?;
+    check_weights(read, shipping, active_version, before, content, pointer)?;
     super::quantity_rule::check_limit(content, pointer)?;
     check_downloads(read, before, content, pointer)
 }
