@@ -67,7 +67,7 @@ impl From<Unavailable> for Problem {
         let code = error.code();
         let problem = Problem::new(code, code.title());
         match error {
-            Unavailable::TooLarge { .. } => problem,
+            Unavailable::TooLarge { .. } => Problem::new(code, code.advice()),
             Unavailable::DiskFull => problem.retry_after(DISK_FULL_RETRY_S),
             _ => problem.retry_after(1),
         }
@@ -309,5 +309,16 @@ impl std::ops::Deref for Shared {
 impl fmt::Debug for App {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("App").field("public_base", &self.public_base).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Problem, Unavailable};
+
+    #[test]
+    fn a_change_that_is_too_large_is_told_the_limits() {
+        let problem = Problem::from(Unavailable::TooLarge { bytes: 2, limit: 1 });
+        assert!(problem.detail().to_string().contains("256 KiB"));
     }
 }
