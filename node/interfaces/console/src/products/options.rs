@@ -62,15 +62,13 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
     Ok(names)
 }
 
-/// Returns the values to add. A comma separates them, except between two digits, as in `0,3 l`.
+/// Returns the values to add. A comma separates them, except a decimal one, as in `0,3 l`.
 pub(super) fn added_values(option: &Value) -> Vec<String> {
-    let is_digit = |sign: char| sign.is_ascii_digit();
     let mut values = Vec::new();
     for typed in strings(&option["more"]) {
         let mut start = 0;
         for (at, _) in typed.match_indices(',') {
-            let is_decimal = typed[..at].ends_with(is_digit) && typed[at + 1..].starts_with(is_digit);
-            if !is_decimal {
+            if !is_in_number(&typed[..at], &typed[at + 1..]) {
                 values.push(typed[start..at].trim().to_owned());
                 start = at + 1;
             }
@@ -79,6 +77,16 @@ pub(super) fn added_values(option: &Value) -> Vec<String> {
     }
     values.retain(|value| !value.is_empty());
     values
+}
+
+/// Returns whether the comma between two texts is the only one of a number, as in `0,3`. `36,38,40` is a list.
+fn is_in_number(before: &str, after: &str) -> bool {
+    let is_digit = |sign: char| sign.is_ascii_digit();
+    let follows_group =
+        before.trim_end_matches(is_digit).strip_suffix(',').is_some_and(|it| it.ends_with(is_digit));
+    let precedes_group =
+        after.trim_start_matches(is_digit).strip_prefix(',').is_some_and(|it| it.starts_with(is_digit));
+    before.ends_with(is_digit) && after.starts_with(is_digit) && !follows_group && !precedes_group
 }
 
 /// Checks names and values where they were typed. The API reports a value at its variant, which may have no field yet.
@@ -124,6 +132,8 @@ mod tests {
     fn a_comma_separates_values_unless_it_is_in_a_number() {
         let option = json!({"more": ["S,M, L,", "0,3 l, 0,5 l", "36, 38", ","]});
         assert_eq!(super::added_values(&option), ["S", "M", "L", "0,3 l", "0,5 l", "36", "38"]);
+        let numbers = json!({"more": ["36,38,40", "7,5, 8,5,", "S,1,5 m"]});
+        assert_eq!(super::added_values(&numbers), ["36", "38", "40", "7,5", "8,5", "S", "1,5 m"]);
     }
 
     #[test]
