@@ -192,6 +192,18 @@ async fn the_cart_has_the_bill_of_the_checkout() {
 }
 
 #[tokio::test]
+async fn the_cart_promises_free_shipping_only_for_the_chosen_delivery() {
+    let shop = Shop::open().await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let page = browser.page("/checkout").await;
+    for (method, is_promised) in [("express", false), ("post", true)] {
+        browser.check_out("/checkout/update", &page, &[("shipping_method", method)]).await;
+        assert_eq!(browser.page("/cart").await.contains("for free shipping"), is_promised, "{method}");
+    }
+}
+
+#[tokio::test]
 async fn a_cart_follows_its_customer() {
     let shop = shop_with_accounts().await;
     let mut phone = shop.browser();

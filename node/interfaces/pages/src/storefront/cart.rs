@@ -192,8 +192,9 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
             *cart = Box::pin(in_visitors_currency(visit, cart)).await?;
         }
         let estimate = Box::pin(Estimate::of(visit, cart)).await?;
+        let chosen = estimate.shipping_method.as_ref();
         free_shipping =
-            estimate.country.and_then(|country| FreeShipping::of(visit, &estimate.view, &country));
+            estimate.country.and_then(|country| FreeShipping::of(visit, &estimate.view, &country, chosen));
         shown = estimate.bill;
         cart.view = estimate.view;
     }

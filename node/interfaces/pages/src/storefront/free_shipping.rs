@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use shop::Money;
+use shop::catalog::Slug;
 use shopnode_api_types::cart::CartView;
 
 use super::visit::Visit;
@@ -15,13 +16,17 @@ pub struct FreeShipping {
 }
 
 impl FreeShipping {
-    /// Only the methods in the cart's quote count: another may be free, but not carry this weight.
-    pub fn of(visit: &Visit, cart: &CartView, country: &str) -> Option<FreeShipping> {
+    /// Only the methods in the cart's quote count: another may be free, but not carry this weight. Once the shopper has
+    /// chosen a method, the bill keeps it, so only that one counts.
+    pub fn of(visit: &Visit, cart: &CartView, country: &str, chosen: Option<&Slug>) -> Option<FreeShipping> {
         let quote = cart.quote.as_ref()?;
         if quote.pricing.shipping.as_ref()?.is_pickup {
             return None;
         }
-        let deliveries = quote.shipping_options.iter().filter(|option| !option.is_pickup);
+        let deliveries = quote
+            .shipping_options
+            .iter()
+            .filter(|option| !option.is_pickup && chosen.is_none_or(|method| *method == option.method));
         let from = deliveries.filter_map(|option| option.free_from).map(|from| from.amount).min()?;
         let cards = cart.items.iter().filter(|item| item.sellable && item.is_gift_card);
         let cards: i64 = cards.filter_map(|item| item.subtotal).map(|subtotal| subtotal.amount).sum();

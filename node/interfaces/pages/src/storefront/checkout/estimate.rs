@@ -1,5 +1,6 @@
 //! The bill of the cart's page. It follows what the shopper has chosen at the checkout, but asks no outside service.
 
+use shop::catalog::Slug;
 use shop::user::Address;
 use shopnode_api_types::cart::CartView;
 use shopnode_api_types::pricing::CartQuery;
@@ -19,6 +20,8 @@ pub struct Estimate {
     pub bill: Option<BillView>,
     /// The country for which the cart is priced.
     pub country: Option<String>,
+    /// The shopper's choice, if it is offered.
+    pub shipping_method: Option<Slug>,
 }
 
 impl Estimate {
@@ -46,7 +49,7 @@ impl Estimate {
             }
             None => None,
         };
-        Ok(Estimate { view, bill, country: place.country })
+        Ok(Estimate { view, bill, country: place.country, shipping_method: question.shipping_method })
     }
 }
 
