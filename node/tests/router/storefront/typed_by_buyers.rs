@@ -38,3 +38,13 @@ async fn a_tax_id_of_any_country_is_kept_and_changes_no_tax() {
         assert_eq!(placed["total"], euros(1_290), "{typed}");
     }
 }
+
+#[tokio::test]
+async fn a_wrong_tax_id_is_not_blamed_on_its_prefix() {
+    let shop = Shop::open().await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let page = browser.page("/checkout").await;
+    let refused = browser.check_out("/checkout", &page, &[("vat_id", "1")]).await;
+    has(&refused.text, &["Check this number, or leave the field empty."]);
+}
